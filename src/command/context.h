@@ -219,4 +219,9 @@ class CommandContext {
   const KeyRef* hint_ = nullptr;
 };
 
+// A deadline that is over deletes at once; where effects are replayed they say so themselves.
+inline bool IsPast(const CommandContext& context, int64_t deadline_ms) {
+  return !context.session.internal && deadline_ms <= context.now.value();
+}
+
 }  // namespace torc

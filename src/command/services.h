@@ -163,9 +163,12 @@ inline int64_t DatabasesOfNode(const CommandOptions& options) {
   constexpr int64_t kStandaloneDatabases = 16;
   return std::max(options.databases, kStandaloneDatabases);
 }
+inline int64_t DatabasesOfServer(const CommandOptions& options, bool is_cluster_node) {
+  return is_cluster_node ? DatabasesOfNode(options) : options.databases;
+}
 // Those that a client can use.
 inline int64_t DatabasesOf(const Session& session, const CommandOptions& options) {
-  return session.standalone ? DatabasesOfNode(options) : options.databases;
+  return DatabasesOfServer(options, session.standalone);
 }
 
 struct AccessControl;

@@ -10,7 +10,7 @@ WorkingCopy::WorkingCopy(CommandContext& context, Yielder& yielder, const KeyRef
   Keyspace& owner = context.Owner(key);
   const Entry& entry = *found.entry;
   if (!yielder.IsLong(work ? *work : owner.ops(entry).length(entry))) return;
-  TORC_DCHECK(entry.boxed() && !entry.has_parts_deadline(), "a value is one box");
+  TORC_DCHECK(entry.boxed(), "a value is one box");
   copy_.emplace(&owner, entry);
 }
 

@@ -20,7 +20,7 @@ class WorkingCopy {
  public:
   // `found` is the key's, for writing. Whether it is worth a copy is told by `work`, the elements
   // to be changed, or else by the value's length. All must outlive it. What was not committed is
-  // forgotten.
+  // forgotten. No part may get an earlier deadline in it.
   WorkingCopy(CommandContext& context, Yielder& yielder, const KeyRef& key, Keyspace::Found found,
               std::optional<uint64_t> work = std::nullopt);
 

@@ -117,9 +117,8 @@ size_t MemoryLimitBytes(const EngineOptions& options) {
 }
 
 Status CheckPools(const EngineOptions& options, bool is_cluster_node) {
-  return options.pools.CheckFit(MemoryLimitBytes(options), is_cluster_node
-                                                               ? DatabasesOfNode(options.command)
-                                                               : options.command.databases);
+  return options.pools.CheckFit(MemoryLimitBytes(options),
+                                DatabasesOfServer(options.command, is_cluster_node));
 }
 
 void DeclareEngineOptions(ConfigRegistry& config, EngineOptions* options) {

@@ -204,7 +204,7 @@ bool Eviction::MayTake(const SampledKey& key) const {
   const PoolId pool = pools.active() ? pools.IdOf(key.db, key.entry->key()) : kDefaultPool;
   if (pools.active())
     return taken_from_.value_or(pool) == pool && pool_limits_.MayGive(pool, *key.entry);
-  return ScopeOf(options_->policy) == KeyScope::kAll || key.entry->has_expiry();
+  return MayEvictUnder(options_->policy, key.entry->has_expiry());
 }
 
 uint64_t Eviction::Score(const SampledKey& key) const {

@@ -70,6 +70,10 @@ constexpr KeyScope ScopeOf(EvictionPolicy policy) {
   return policy >= EvictionPolicy::kVolatileLru ? KeyScope::kVolatile : KeyScope::kAll;
 }
 
+constexpr bool IsRandom(EvictionPolicy policy) {
+  return policy == EvictionPolicy::kAllkeysRandom || policy == EvictionPolicy::kVolatileRandom;
+}
+
 constexpr bool MayEvictUnder(EvictionPolicy policy, bool has_expiry) {
   return policy != EvictionPolicy::kNoEviction && (has_expiry || ScopeOf(policy) == KeyScope::kAll);
 }

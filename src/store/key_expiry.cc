@@ -57,13 +57,13 @@ size_t KeyExpiry::ExpireParts(DbIndex db, PartitionId partition, Entry* entry, U
   });
   keyspace_->stats_.expired_parts += count;
   if (parts.empty()) return count;
-  const bool is_set = entry->type() == ValueType::kSet;
-  std::vector<std::string_view> args = {is_set ? "SREM" : "HDEL", entry->key()};
+  const TypeOps::PartsExpiry& told = type.parts_expiry;
+  std::vector<std::string_view> args = {told.command, entry->key()};
   args.insert(args.end(), parts.begin(), parts.end());
+  const auto named =
+      std::span<const std::string_view>(args).last(told.event_names_parts ? parts.size() : 0);
   const std::array<KeyEvent, 2> events = {
-      is_set ? KeyEvent{EventClass::kSet, "sexpired", entry->key(), db}
-             : KeyEvent{EventClass::kHash, "hexpired", entry->key(), db,
-                        std::span<const std::string_view>(args).subspan(2)},
+      KeyEvent{told.event_class, told.event, entry->key(), db, named},
       KeyEvent{EventClass::kGeneric, "del", entry->key(), db}};
   const size_t event_count = type.length(*entry) == 0 ? 2 : 1;
   keyspace_->feed_->BeginUnit();

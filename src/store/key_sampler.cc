@@ -135,14 +135,20 @@ bool KeySampler::StillThere(const SampledKey& key, uint64_t hash) const {
          table->Find(hash, [&](const Entry* entry) { return entry == key.entry; });
 }
 
+Entry* KeySampler::EntryOfHash(DbIndex db, PartitionId partition, uint64_t hash) const {
+  const EntryTable* const table = keyspace_->TableOf(db, partition);
+  if (table == nullptr) return nullptr;
+  const auto slot = table->Find(
+      hash, [&](const Entry* entry) { return keyspace_->HashOf(entry->key()) == hash; });
+  return slot ? slot.entry() : nullptr;
+}
+
 SampledKey KeySampler::FindOnTrial(const S3Fifo::Arrival& arrival) const {
   SampledKey key{DbIndex(arrival.db), PartitionId(arrival.partition), nullptr};
-  const EntryTable* table = keyspace_->TableOf(key.db, key.partition);
-  if (table == nullptr) return key;
-  const auto slot = table->Find(arrival.hash, [&](const Entry* entry) {
-    return !S3Fifo::Established(entry->clock()) && keyspace_->HashOf(entry->key()) == arrival.hash;
-  });
-  if (slot && !keyspace_->locks_.IsLocked(arrival.hash)) key.entry = slot.entry();
+  Entry* const entry = EntryOfHash(key.db, key.partition, arrival.hash);
+  if (entry != nullptr && !S3Fifo::Established(entry->clock()) &&
+      !keyspace_->locks_.IsLocked(arrival.hash))
+    key.entry = entry;
   return key;
 }
 

@@ -27,6 +27,8 @@ class KeySampler {
   size_t SampleEarliest(absl::FunctionRef<void(const SampledKey& key)> show);
   // Whether the sampled entry is still the one of its key. Reads nothing of it before it knows.
   bool StillThere(const SampledKey& key, uint64_t hash) const;
+  // The entry in memory whose key has this hash, or null.
+  Entry* EntryOfHash(DbIndex db, PartitionId partition, uint64_t hash) const;
   // The key on trial that an arrival of S3-FIFO tells of; its entry is null if it has gone.
   SampledKey FindOnTrial(const S3Fifo::Arrival& arrival) const;
   // Removes a key, with the effect and the event of an eviction.

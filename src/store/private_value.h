@@ -14,17 +14,17 @@ namespace torc {
 class PrivateValue {
  public:
   // Of a boxed value. The keyspace that will own it must outlive it.
-  PrivateValue(Keyspace* owner, ValueType type, uint8_t encoding, void* box)
+  PrivateValue(Keyspace* owner, ValueType type, uint8_t encoding, void* box,
+               size_t inline_bytes = Entry::kBoxBytes)
       : owner_(owner),
-        entry_(Entry::New({}, {.type = type,
-                               .encoding = encoding,
-                               .boxed = true,
-                               .inline_bytes = Entry::kBoxBytes})) {
+        entry_(Entry::New(
+            {},
+            {.type = type, .encoding = encoding, .boxed = true, .inline_bytes = inline_bytes})) {
     entry_->set_value_box(box);
   }
   // A copy of an entry's value, for which its type's copy must be cheap.
   PrivateValue(Keyspace* owner, const Entry& from)
-      : PrivateValue(owner, from.type(), from.encoding(), nullptr) {
+      : PrivateValue(owner, from.type(), from.encoding(), nullptr, from.inline_bytes()) {
     owner->ops(from).copy_value(from, entry_);
   }
   ~PrivateValue() {
@@ -47,7 +47,7 @@ class PrivateValue {
     Entry::Delete(std::exchange(entry_, nullptr));
     return put;
   }
-  // The value and that of an entry of the same shape change places.
+  // The value and that of an entry of the same shape change places. The entry keeps its parts' deadline.
   void SwapWith(DbIndex db, const KeyRef& key, Keyspace::Found found) {
     owner_->BeforeWrite(db, key.partition, found.entry);
     const uint8_t encoding = found.entry->encoding();

@@ -19,9 +19,10 @@ namespace torc {
 
 class BlockMover;  // base/memory.h
 class Entry;
-class RdbReader;   // persist/rdb_reader.h
-class RdbWriter;   // persist/rdb_writer.h
-struct UndoPatch;  // store/undo_log.h
+class RdbReader;               // persist/rdb_reader.h
+class RdbWriter;               // persist/rdb_writer.h
+struct UndoPatch;              // store/undo_log.h
+enum class EventClass : char;  // store/effects.h
 
 // Redis's type numbers; the low four bits of an entry's first byte.
 enum class ValueType : uint8_t {
@@ -115,6 +116,14 @@ struct TypeOps {
   // brings the entry's parts deadline up to date. Returns how many; the value may be empty then.
   size_t (*take_due_parts)(Entry* entry, UnixMs now, size_t parts_max,
                            const std::function<void(std::string_view part)>& taken) = nullptr;
+  // How their removal is logged, and told to subscribers.
+  struct PartsExpiry {
+    std::string_view command;
+    EventClass event_class;
+    std::string_view event;
+    bool event_names_parts;
+  };
+  PartsExpiry parts_expiry = {};
   // Writes the deadlines of a value's parts, of which `save` says nothing, to stand behind the
   // record in a file (persist/part_deadlines.h).
   void (*save_deadlines)(const Entry& entry, RdbWriter& writer) = nullptr;

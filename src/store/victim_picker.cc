@@ -14,10 +14,6 @@ bool IsKept(const SampledKey& key) {
   return key.entry->key() == kFlushKey;
 }
 
-bool IsRandom(EvictionPolicy policy) {
-  return policy == EvictionPolicy::kAllkeysRandom || policy == EvictionPolicy::kVolatileRandom;
-}
-
 // Draws one of the pools in proportion to its weight. Their sum is `total`, above 0.
 template <typename Weight>
 PoolId DrawPool(std::span<const PoolId> pools, int64_t total, Rng& rng, const Weight& weight) {
@@ -201,7 +197,7 @@ std::optional<Victim> VictimPicker::EndTrial(const VictimScope& scope, PoolId po
   const S3Fifo::Arrival arrival = s3_fifo.TakeOldest(pool);
   const SampledKey key = keyspace_->sampler().FindOnTrial(arrival);
   if (key.entry == nullptr || !IsInPools(scope, key)) return std::nullopt;
-  const bool may_go = ScopeOf(scope.policy) == KeyScope::kAll || key.entry->has_expiry();
+  const bool may_go = MayEvictUnder(scope.policy, key.entry->has_expiry());
   if (S3Fifo::Uses(key.entry->clock()) > 0 || IsKept(key) || !may_go) {
     key.entry->set_clock(s3_fifo.Establish());
     return std::nullopt;

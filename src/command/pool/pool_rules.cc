@@ -49,9 +49,13 @@ Status PoolRules::CheckFit(size_t limit_bytes, int64_t database_count) const {
 Status PoolRules::Adopt(ByName rules) {
   auto made = TableOfRules(rules, table());
   if (!made.ok()) return made.status();
-  options_->pools = *std::move(made);
-  rules_ = std::move(rules);
+  Adopt(std::move(rules), *std::move(made));
   return Status::Ok();
+}
+
+void PoolRules::Adopt(ByName rules, std::shared_ptr<const PoolTable> table) {
+  options_->pools = std::move(table);
+  rules_ = std::move(rules);
 }
 
 Status PoolRules::AddOfFile(std::span<const std::string> words) {
@@ -69,10 +73,11 @@ Status PoolRules::Set(PoolRule rule, size_t limit_bytes, int64_t database_count)
   ByName rules = rules_;
   PoolRule& place = rules[rule.name];
   place = std::move(rule);
-  const auto tried = TableOfRules(rules, table());
-  if (!tried.ok()) return tried.status();
-  TORC_RETURN_IF_ERROR((*tried)->CheckFit(limit_bytes, database_count));
-  return Adopt(std::move(rules));
+  auto made = TableOfRules(rules, table());
+  if (!made.ok()) return made.status();
+  TORC_RETURN_IF_ERROR((*made)->CheckFit(limit_bytes, database_count));
+  Adopt(std::move(rules), *std::move(made));
+  return Status::Ok();
 }
 
 bool PoolRules::Remove(std::string_view name) {
@@ -123,8 +128,7 @@ Status PoolRules::Load(std::string_view text, FileLines lines) {
 
 void FollowPoolRules(const Services& services) {
   for (const Services* shard : services.process->shards) {
-    Keyspace& keyspace = *shard->keyspace;
-    keyspace.SetNow(keyspace.now(), keyspace.access_clock().kind());
+    shard->keyspace->FollowPools();
     shard->eviction->pool_limits().Follow();
   }
   if (services.cluster != nullptr) services.cluster->NoteSettings();

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <span>
 #include <string>
 #include <string_view>
@@ -55,6 +56,7 @@ class PoolRules {
 
  private:
   Status Adopt(ByName rules);
+  void Adopt(ByName rules, std::shared_ptr<const PoolTable> table);
 
   KeyspaceOptions* options_;
   ByName rules_;

@@ -18,8 +18,10 @@ std::string RefusalOfFullPool(const Services& services, DbIndex db, const Comman
     if (!services.eviction->pool_limits().IsFull(id)) continue;
     KeyspacePools::Pool& pool = pools.all()[id];
     ++pool.stats.rejected_writes;
-    return "OOM command not allowed when pool '" + pool.rule->name +
-           "' is full: its max, or the min of other pools, leaves no room";
+    const bool is_at_max =
+        pool.ceiling_bytes == pool.rule->max.BytesOf(services.eviction->budget().limit_bytes());
+    return "OOM command not allowed when pool '" + pool.rule->name + "' is full: " +
+           (is_at_max ? "it has reached its max" : "the min of other pools leaves no room");
   }
   return {};
 }

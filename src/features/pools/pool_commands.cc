@@ -67,8 +67,7 @@ void PoolSet(CommandContext& context, ArgCursor args) {
   const ProcessServices& process = *context.services.process;
   const Status set =
       process.pools->Set(*std::move(rule), context.services.eviction->budget().limit_bytes(),
-                         context.services.cluster != nullptr ? DatabasesOfNode(*process.options)
-                                                             : process.options->databases);
+                         DatabasesOfServer(*process.options, context.services.cluster != nullptr));
   if (!set.ok()) return context.reply.Error("ERR " + set.message());
   PassOnPools(context);
 }

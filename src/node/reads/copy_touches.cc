@@ -30,11 +30,10 @@ void TouchOwnKeys(const ShardState& state, const std::vector<TouchedKey>& keys) 
     if (i % kTogether == 0)
       EntryTable::Prefetch(std::min(kTogether, keys.size() - i),
                            [&](size_t ahead) { return sought(i + ahead); });
-    const auto [table, hash] = sought(i);
-    if (table == nullptr) continue;
-    const auto slot = table->Find(
-        hash, [&](const Entry* entry) { return served.HashOf(entry->key()) == keys[i].hash; });
-    if (slot) served.pools().ClockOf(DbIndex(keys[i].db), slot.entry()->key()).Touch(slot.entry());
+    const DbIndex db(keys[i].db);
+    const PartitionId partition(static_cast<uint16_t>(keys[i].partition));
+    if (Entry* const entry = served.sampler().EntryOfHash(db, partition, keys[i].hash))
+      served.pools().ClockOf(db, entry->key()).Touch(entry);
   }
 }
 

@@ -5,13 +5,9 @@
 namespace torc {
 
 Entry* PoolRosters::EntryOf(const Listed& listed, PoolId pool, KeyScope scope) const {
-  const PartitionTable* const table = keyspace_->TableOf(listed.db, listed.partition);
-  if (table == nullptr) return nullptr;
-  const auto slot = table->Find(listed.hash, [&](const Entry* entry) {
-    return keyspace_->HashOf(entry->key()) == listed.hash;
-  });
-  if (!slot || (scope == KeyScope::kVolatile && !slot.entry()->has_expiry())) return nullptr;
-  return keyspace_->pools().IdOf(listed.db, slot.entry()->key()) == pool ? slot.entry() : nullptr;
+  Entry* const entry = keyspace_->sampler().EntryOfHash(listed.db, listed.partition, listed.hash);
+  if (entry == nullptr || (scope == KeyScope::kVolatile && !entry->has_expiry())) return nullptr;
+  return keyspace_->pools().IdOf(listed.db, entry->key()) == pool ? entry : nullptr;
 }
 
 size_t PoolRosters::Sample(PoolId pool, KeyScope scope, std::span<SampledKey> out) {

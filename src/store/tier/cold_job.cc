@@ -30,9 +30,7 @@ Status ListByDeadline(ColdJob* job, ColdStore* store, int64_t until_ms) {
 // The higher, the sooner the key goes.
 uint64_t ScoreOfRow(EvictionPolicy policy, const ColdRow& head, const ColdJob& job) {
   if (policy == EvictionPolicy::kVolatileTtl) return ~static_cast<uint64_t>(head.facts.expiry_ms);
-  const bool is_random = policy == EvictionPolicy::kAllkeysRandom ||
-                         policy == EvictionPolicy::kVolatileRandom ||
-                         ClockKindOf(policy) == ClockKind::kS3Fifo;
+  const bool is_random = IsRandom(policy) || ClockKindOf(policy) == ClockKind::kS3Fifo;
   AccessClock clock(&job.clock, 0);
   clock.SetNow(job.now, ClockKindOf(policy));
   return is_random ? 0 : clock.Dispensability(head.clock);

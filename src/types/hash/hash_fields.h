@@ -24,11 +24,6 @@ void TakeFieldList(ArgCursor& args, size_t words_per_field, std::string_view bad
 void FailUnknownArgument(ArgCursor& args);
 inline constexpr std::string_view kMissingFields = "ERR missing FIELDS argument";
 
-// A deadline that is over deletes at once; where effects are replayed they say so themselves.
-inline bool IsPast(const CommandContext& context, int64_t deadline_ms) {
-  return !context.session.internal && deadline_ms <= context.now.value();
-}
-
 // Fields that a command treated alike, to be replayed as one command: "HDEL key" and the fields, or
 // "HPEXPIREAT key deadline FIELDS count" and the fields.
 void ReplayDelete(CommandContext& context, std::string_view key,

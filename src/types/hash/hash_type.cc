@@ -1,6 +1,7 @@
 // What the rest of Torc knows of hashes.
 
 #include "base/hash.h"
+#include "store/effects.h"
 #include "store/relocate_trie.h"
 #include "types/hash/hash.h"
 
@@ -86,6 +87,7 @@ const TypeOps kHashType = {.name = "hash",
                            .digest = DigestValue,
                            .prefetch_part = PrefetchField,
                            .take_due_parts = TakeDueParts,
+                           .parts_expiry = {"HDEL", EventClass::kHash, "hexpired", true},
                            .save_deadlines = SaveHashDeadlines,
                            .load_deadline = LoadHashDeadline,
                            .relocate = Relocate,

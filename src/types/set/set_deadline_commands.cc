@@ -89,7 +89,7 @@ constexpr int64_t kDeleted = 2;
 void SetMemberDeadlines(CommandContext& context, const WritableSet& set, int64_t deadline_ms,
                         Argv members) {
   const ValueLimits& limits = LimitsOf(context, set.key);
-  const bool deletes = !context.session.internal && deadline_ms <= context.now.value();
+  const bool deletes = IsPast(context, deadline_ms);
   SetValue value = SetValue::TakeFrom(set.found.entry);
   std::vector<std::string_view> changed;
   context.reply.Array(members.size());

@@ -96,8 +96,7 @@ void PopSome(CommandContext& context, const WritableSet& set, uint64_t count) {
   constexpr uint64_t kSlicesWorthACopy = 4;
   std::vector<std::string> popped;
   Yielder yielder(context);
-  if (yielder.IsLong(kElementsOfPick * count / kSlicesWorthACopy) &&
-      !set.found.entry->has_parts_deadline()) {
+  if (yielder.IsLong(kElementsOfPick * count / kSlicesWorthACopy)) {
     WorkingCopy copy(context, yielder, set.key, set.found);
     popped = PopFrom(context, set.key, copy.entry(), count, copy.pace());
     copy.Commit();

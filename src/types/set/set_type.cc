@@ -1,6 +1,7 @@
 // What the rest of Torc knows of sets.
 
 #include "base/hash.h"
+#include "store/effects.h"
 #include "store/relocate_trie.h"
 #include "types/set/set.h"
 
@@ -91,6 +92,7 @@ const TypeOps kSetType = {.name = "set",
                           .digest = DigestValue,
                           .prefetch_part = PrefetchMember,
                           .take_due_parts = TakeDueMembers,
+                          .parts_expiry = {"SREM", EventClass::kSet, "sexpired", false},
                           .save_deadlines = SaveSetDeadlines,
                           .relocate = Relocate,
                           .rdb_types = kSetRdbTypes,
