@@ -98,7 +98,6 @@ void KeyspaceUsage::CountWritten() {
 }
 
 size_t KeyspaceUsage::EntryBytes(const Entry& entry) const {
-  constexpr size_t kSlotBytes = 9;  // a slot's share of its bucket at the usual load
   return entry.allocated_bytes() + kSlotBytes + keyspace_->ops(entry).outside_bytes(entry);
 }
 

@@ -11,6 +11,8 @@ namespace torc {
 
 class KeyspaceUsage {
  public:
+  static constexpr size_t kSlotBytes = 9;  // a slot's share of its bucket at the usual load
+
   explicit KeyspaceUsage(Keyspace* keyspace) : keyspace_(keyspace) {}
 
   size_t ExpiryCount(DbIndex db) const;

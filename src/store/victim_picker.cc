@@ -38,8 +38,9 @@ uint64_t VictimPicker::Score(EvictionPolicy policy, const SampledKey& key) const
   }
   if (ClockKindOf(policy) == ClockKind::kS3Fifo) {
     const KeyspacePools& pools = keyspace_->pools();
-    return keyspace_->pools().s3_fifo().Age(
-        entry.clock(), pools.active() ? pools.IdOf(key.db, entry.key()) : kDefaultPool);
+    const PoolId pool = pools.active() ? pools.IdOf(key.db, entry.key()) : kDefaultPool;
+    return keyspace_->pools().s3_fifo().Age(entry.clock(), pool) *
+           std::min<uint64_t>(keyspace_->usage().EntryBytes(entry), UINT32_MAX);
   }
   const AccessClock& clock = keyspace_->pools().ClockOf(key.db, entry.key());
   const uint64_t score = clock.Dispensability(entry);
@@ -125,7 +126,9 @@ bool VictimPicker::Refill(const VictimScope& scope, Candidates* candidates) {
     if (keyspace_->sampler().SampleEarliest(offer) > 0) return true;
   }
   std::array<SampledKey, kSamplesMax> sampled;
-  const auto wanted = static_cast<size_t>(std::clamp<int64_t>(*samples_, 1, kSamplesMax));
+  const double times = ClockKindOf(scope.policy) == ClockKind::kS3Fifo ? samples_times_ : 1;
+  const auto wanted = static_cast<size_t>(
+      std::clamp<double>(static_cast<double>(*samples_) * times, 1, kSamplesMax));
   const size_t count = Sample(scope, std::span(sampled).first(wanted));
   for (size_t i = 0; i < count; ++i) Offer(scope, sampled[i], candidates);
   return count > 0;
@@ -192,31 +195,59 @@ std::optional<PoolId> VictimPicker::PoolOfFullTrial(const VictimScope& scope) {
   return DrawPool(scope.pools, trial_count, keyspace_->rng(), on_trial);
 }
 
-std::optional<Victim> VictimPicker::EndTrial(const VictimScope& scope, PoolId pool) {
+double VictimPicker::MeanBytes(const VictimScope& scope) const {
+  PoolUsage usage;
+  for (const PoolId pool : scope.pools) usage.Add(keyspace_->pools().all()[pool].own);
+  if (scope.pools.empty()) {
+    usage.keys = static_cast<int64_t>(keyspace_->usage().key_count());
+    usage.bytes = static_cast<int64_t>(keyspace_->usage().data_bytes());
+  }
+  return static_cast<double>(usage.bytes) / static_cast<double>(std::max<int64_t>(usage.keys, 1)) +
+         KeyspaceUsage::kSlotBytes;
+}
+
+Victim VictimPicker::GiveUp(const Victim& victim, double mean_bytes) {
+  constexpr double kSamplesTimesMax = 8;
+  if (!S3Fifo::Established(victim.key.entry->clock()))
+    keyspace_->pools().s3_fifo().Remember(victim.hash);
+  const auto bytes = static_cast<double>(keyspace_->usage().EntryBytes(*victim.key.entry));
+  samples_times_ = std::clamp(bytes / mean_bytes, 1.0, kSamplesTimesMax);
+  return victim;
+}
+
+std::optional<Victim> VictimPicker::EndTrial(const VictimScope& scope, PoolId pool,
+                                             double mean_bytes) {
   S3Fifo& s3_fifo = keyspace_->pools().s3_fifo();
   const S3Fifo::Arrival arrival = s3_fifo.TakeOldest(pool);
   const SampledKey key = keyspace_->sampler().FindOnTrial(arrival);
   if (key.entry == nullptr || !IsInPools(scope, key)) return std::nullopt;
-  const bool may_go = MayEvictUnder(scope.policy, key.entry->has_expiry());
-  if (S3Fifo::Uses(key.entry->clock()) > 0 || IsKept(key) || !may_go) {
-    key.entry->set_clock(s3_fifo.Establish());
-    return std::nullopt;
+  if (S3Fifo::Uses(key.entry->clock()) > 0) {
+    s3_fifo.NoteKept(key.db, key.partition, arrival.hash);
+  } else if (!IsKept(key) && MayEvictUnder(scope.policy, key.entry->has_expiry()) &&
+             static_cast<double>(keyspace_->usage().EntryBytes(*key.entry)) >= mean_bytes / 2) {
+    return Victim{key, arrival.hash};
   }
-  s3_fifo.Remember(arrival.hash);
-  return Victim{key, arrival.hash};
+  key.entry->set_clock(s3_fifo.Establish());
+  return std::nullopt;
 }
 
 std::optional<Victim> VictimPicker::PickByS3Fifo(const VictimScope& scope) {
   // Bounds the work of one eviction: rounds that end a trial well or pass over a used key.
   constexpr int kRoundsMax = 128;
+  S3Fifo& s3_fifo = keyspace_->pools().s3_fifo();
+  const double mean_bytes = MeanBytes(scope);
   for (int round = 0; round < kRoundsMax; ++round) {
     if (const std::optional<PoolId> pool = PoolOfFullTrial(scope)) {
-      if (const std::optional<Victim> victim = EndTrial(scope, *pool)) return victim;
+      if (const std::optional<Victim> victim = EndTrial(scope, *pool, mean_bytes))
+        return GiveUp(*victim, mean_bytes);
       continue;
     }
     const std::optional<Victim> best = TakeBest(scope);
-    if (!best || S3Fifo::Uses(best->key.entry->clock()) == 0) return best;
-    best->key.entry->set_clock(keyspace_->pools().s3_fifo().PassOver(best->key.entry->clock()));
+    if (!best) break;
+    Entry* const entry = best->key.entry;
+    if (S3Fifo::Uses(entry->clock()) == 0) return GiveUp(*best, mean_bytes);
+    entry->set_clock(s3_fifo.PassOver(entry->clock()));
+    s3_fifo.NoteKept(best->key.db, best->key.partition, best->hash);
   }
   return std::nullopt;
 }

@@ -77,14 +77,21 @@ class VictimPicker {
   bool Refill(const VictimScope& scope, Candidates* candidates);
   std::optional<Victim> TakeBest(const VictimScope& scope);
   std::optional<Victim> PickAny(const VictimScope& scope);
+  // Of the keys in the scope.
+  double MeanBytes(const VictimScope& scope) const;
   std::optional<Victim> PickByS3Fifo(const VictimScope& scope);
   // The pool whose oldest key on trial is due; nothing if the trial has room.
   std::optional<PoolId> PoolOfFullTrial(const VictimScope& scope);
   // Decides about the pool's oldest key on trial; nothing if it stays, or has gone.
-  std::optional<Victim> EndTrial(const VictimScope& scope, PoolId pool);
+  std::optional<Victim> EndTrial(const VictimScope& scope, PoolId pool, double mean_bytes);
+  // Remembers the victim, and sets samples_times_ by it.
+  Victim GiveUp(const Victim& victim, double mean_bytes);
 
   Keyspace* keyspace_;
   const int64_t* samples_;
+  // Where sizes differ, the best victims are few and large, and it takes more samples to find them. Their
+  // number follows the last victim's size, so the work stays in proportion to the bytes that are written.
+  double samples_times_ = 1;
   std::vector<std::unique_ptr<Candidates>> candidates_;
   std::vector<UnixMs> inherited_at_;  // by partition
 };

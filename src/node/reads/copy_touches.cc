@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/release_feature.h"
 #include "node/txn/txn_link.h"
 
 namespace torc::cluster {
@@ -19,6 +20,12 @@ struct TouchedKey {
   uint32_t partition;
 };
 
+void ConfirmCopy(Keyspace& copies, DbIndex db, PartitionId partition, uint64_t hash) {
+  Entry* const entry = copies.sampler().EntryOfHash(db, partition, hash);
+  if (entry != nullptr && copies.pools().ClockOf(db, entry->key()).kind() == ClockKind::kS3Fifo)
+    entry->set_clock(copies.pools().s3_fifo().Confirm());
+}
+
 void TouchOwnKeys(const ShardState& state, const std::vector<TouchedKey>& keys) {
   constexpr size_t kTogether = 64;
   Keyspace& served = state.parts.shard->keyspace();
@@ -32,8 +39,11 @@ void TouchOwnKeys(const ShardState& state, const std::vector<TouchedKey>& keys) 
                            [&](size_t ahead) { return sought(i + ahead); });
     const DbIndex db(keys[i].db);
     const PartitionId partition(static_cast<uint16_t>(keys[i].partition));
-    if (Entry* const entry = served.sampler().EntryOfHash(db, partition, keys[i].hash))
+    if (!state.groups[partition.value()].leading) {
+      ConfirmCopy(state.copies(), db, partition, keys[i].hash);
+    } else if (Entry* const entry = served.sampler().EntryOfHash(db, partition, keys[i].hash)) {
       served.pools().ClockOf(db, entry->key()).Touch(entry);
+    }
   }
 }
 
@@ -44,8 +54,23 @@ void CopyTouches::Add(DbIndex db, const KeyRef& key, const Entry& entry, MonoUs 
   const bool counts = clock.kind() == ClockKind::kLfu || clock.kind() == ClockKind::kS3Fifo ||
                       (clock.kind() == ClockKind::kLru && entry.clock() != clock.Fresh());
   const uint16_t leader = counts ? state_->PrimaryOf(key.partition) : ClusterMap::kNobody;
-  if (leader == ClusterMap::kNobody) return;
-  std::string& batch = batches_[state_->cluster_map.nodes[leader].id];
+  if (leader != ClusterMap::kNobody) AddFor(leader, db, key, now);
+}
+
+void CopyTouches::AddKept(MonoUs now) {
+  const ClusterMap& map = state_->cluster_map;
+  for (const S3Fifo::Arrival& kept : state_->parts.shard->keyspace().pools().s3_fifo().TakeKept()) {
+    if ((map.lacking_features & kFeatureShardCalls) != 0 || kept.partition >= map.replicas.size())
+      return;
+    for (const uint16_t node : map.replicas[kept.partition]) {
+      if (!map.nodes[node].myself && !map.nodes[node].failed)
+        AddFor(node, DbIndex(kept.db), {{}, kept.hash, PartitionId(kept.partition)}, now);
+    }
+  }
+}
+
+void CopyTouches::AddFor(uint16_t node, DbIndex db, const KeyRef& key, MonoUs now) {
+  std::string& batch = batches_[state_->cluster_map.nodes[node].id];
   const TouchedKey touched{key.hash, db.value(), key.partition.value()};
   batch.append(reinterpret_cast<const char*>(&touched), sizeof(touched));
   due_ = std::min(due_, now + kWaitUs);
@@ -54,10 +79,10 @@ void CopyTouches::Add(DbIndex db, const KeyRef& key, const Entry& entry, MonoUs 
 
 void CopyTouches::Flush() {
   due_ = MonoUs(INT64_MAX);
-  for (auto& [leader, batch] : std::exchange(batches_, {})) {
+  for (auto& [node, batch] : std::exchange(batches_, {})) {
     TxnMessage message{.kind = TxnMessage::Kind::kTouched};
     message.answers.push_back(std::move(batch));
-    PostTxnMessage(state_, {NodeId(leader), static_cast<uint32_t>(state_->parts.shard->index())},
+    PostTxnMessage(state_, {NodeId(node), static_cast<uint32_t>(state_->parts.shard->index())},
                    std::move(message));
   }
 }

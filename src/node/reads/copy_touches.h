@@ -1,7 +1,7 @@
 #pragma once
 
 // CopyTouches: tells leaders which of their keys were read at this shard's copies, since it is the leader
-// that evicts. A batch leaves when it is full, or kWaitUs after its first key. A lost one is not repeated.
+// that evicts; and tells copies which keys S3-FIFO has kept here, since they may lead next. A batch leaves when it is full, or kWaitUs after its first key. A lost one is not repeated.
 
 #include <cstdint>
 #include <map>
@@ -21,16 +21,20 @@ class CopyTouches {
 
   // Call it before the read touches the copy's `entry`.
   void Add(DbIndex db, const KeyRef& key, const Entry& entry, MonoUs now);
+  // Call it once a turn.
+  void AddKept(MonoUs now);
   MonoUs due() const { return due_; }
   void Flush();
 
  private:
+  void AddFor(uint16_t node, DbIndex db, const KeyRef& key, MonoUs now);
+
   ShardState* state_;
-  std::map<uint64_t, std::string> batches_;  // by the leader's id
+  std::map<uint64_t, std::string> batches_;  // by the node's id
   MonoUs due_{INT64_MAX};
 };
 
-// Takes such a batch, at any shard of the leader.
+// Takes such a batch, at any shard of its node.
 void TouchKeys(ShardState* state, std::string_view batch);
 
 }  // namespace torc::cluster

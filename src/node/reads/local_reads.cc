@@ -191,6 +191,7 @@ void LocalReads::Look(MonoUs now) {
   if (unpublished_reads_ > 0) shared_->keys_read += std::exchange(unpublished_reads_, 0);
   if (keys_.capacity() > kKeptKeysMax) keys_ = std::vector<Key>();
   ages_.DropIfUnused(now);
+  touches_.AddKept(now);
   if (now >= touches_.due()) touches_.Flush();
 }
 
