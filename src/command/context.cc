@@ -33,6 +33,7 @@ std::vector<KeyEvent> ChangeRecord::ToldEvents(std::vector<std::string_view>* pa
   }
   ++owner.stats().hits;
   if (Touches(touch)) owner.access_clock().Touch(found.entry);
+  owner.pools().workload().NoteHit(session.db, key, *found.entry);
   return found.entry;
 }
 
@@ -48,6 +49,7 @@ std::vector<KeyEvent> ChangeRecord::ToldEvents(std::vector<std::string_view>* pa
   ++pool.stats.hits;
   ++owner.stats().hits;
   if (Touches(touch)) pool.clock->Touch(entry);
+  owner.pools().workload().NoteHit(session.db, key, *entry);
   return entry;
 }
 
@@ -57,13 +59,16 @@ std::vector<KeyEvent> ChangeRecord::ToldEvents(std::vector<std::string_view>* pa
   if (!found) return found;
   owner.BeforeWrite(session.db, key.partition, found.entry);
   if (!session.no_touch) owner.pools().ClockOf(session.db, key.text).TouchWritten(found.entry);
+  owner.pools().workload().NoteChanging(session.db, key, *found.entry);
   return found;
 }
 
 [[gnu::flatten]] Keyspace::Found CommandContext::WritePart(const KeyRef& key) {
   const Keyspace::Found found = Find(key);
-  if (found && !session.no_touch)
-    Owner(key).pools().ClockOf(session.db, key.text).TouchWritten(found.entry);
+  if (!found) return found;
+  Keyspace& owner = Owner(key);
+  if (!session.no_touch) owner.pools().ClockOf(session.db, key.text).TouchWritten(found.entry);
+  owner.pools().workload().NoteChanging(session.db, key, *found.entry);
   return found;
 }
 

@@ -206,6 +206,7 @@ class CommandContext {
   }
   void CountMiss(Keyspace& owner, const KeyRef& key) {
     ++owner.stats().misses;
+    owner.pools().workload().NoteMiss(session.db, key);
     if (services.feed->wants_events())
       Notify(session.db, EventClass::kKeyMiss, "keymiss", key.text);
   }

@@ -49,6 +49,7 @@ void DeclareEviction(ConfigRegistry& config, EngineOptions* options) {
   config.Enum({.name = "maxmemory-policy"}, EvictionPolicyChoices(), &eviction.policy);
   config.Integer({.name = "maxmemory-samples", .min = 1, .max = kInt32Max}, &eviction.samples);
   config.Integer({.name = "maxmemory-eviction-tenacity", .min = 0, .max = 100}, &eviction.tenacity);
+  config.Integer({.name = "workload-window", .min = 1, .max = 86400}, &options->workload_window_s);
   AccessClockOptions& access = options->keyspace.access;
   config.Integer({.name = "lfu-log-factor", .min = 0, .max = kInt32Max}, &access.lfu_log_factor);
   config.Integer({.name = "lfu-decay-time", .min = 0, .max = kInt32Max}, &access.lfu_decay_minutes);

@@ -9,6 +9,7 @@
 #include "command/stats/process_totals.h"
 #include "engine/all_rooms.h"
 #include "store/tier/keyspace_tier.h"
+#include "store/workload/key_survey.h"
 #include "types/search/search_commands.h"
 
 namespace torc {
@@ -100,6 +101,7 @@ Shard::Shard(EngineOptions* options, const CommandRegistry* commands, const Type
     RegisterAllInfo(process.services.info, &services_);
   }
   BeginTurn();
+  keyspace_.pools().workload().Start();
 }
 
 Shard::~Shard() {
@@ -218,6 +220,7 @@ bool Shard::Tick() {
         *clock_, [&](size_t items_max) { return keyspace_.graveyard().Reclaim(items_max); });
     more |= TickPools(*clock_, &keyspace_);
     more |= TickPools(*clock_, keyspace_.partitions().twin());
+    more |= TickWorkload();
     defrag_.EveryTick();
     more |= services_.process->indexes->Work(services_);
   }
@@ -230,6 +233,24 @@ bool Shard::Tick() {
     TickProcess();
   }
   return more;
+}
+
+bool Shard::TickWorkload() {
+  Workload& workload = keyspace_.pools().workload();
+  const size_t served_bytes = workload.CountHeld();
+  const std::vector<Services*>& shards = services_.process->shards;
+  size_t held_bytes = 0;
+  for (const Services* shard : shards)
+    held_bytes += shard->keyspace->pools().workload().held_bytes();
+  const size_t used_bytes = budget_.used_bytes();
+  workload.Tick(
+      {.policy = options_->eviction.policy,
+       .limit_bytes = budget_.limit_bytes(),
+       .overhead_bytes = used_bytes - std::min(used_bytes, held_bytes + budget_.uncounted_bytes()),
+       .share = served_bytes == 0 ? Ratio(1, shards.size()) : Ratio(served_bytes, held_bytes),
+       .shard_count = shards.size()},
+      options_->workload_window_s * 1000);
+  return WorkForAWhile(*clock_, [&](size_t keys_max) { return workload.survey().Work(keys_max); });
 }
 
 int64_t Shard::MsUntilTick() const {

@@ -40,6 +40,7 @@ struct EngineOptions {
   EvictionOptions eviction;
   PoolRules pools{&keyspace};
   DefragOptions defrag;
+  int64_t workload_window_s = 300;
   int64_t memory_max = 0;           // maxmemory: bytes, 0 for no limit, or -N for N % of
   size_t machine_memory_bytes = 0;  // what the process may have of the machine; 0: unknown
   CommandOptions command;
@@ -199,6 +200,8 @@ class Shard {
 
  private:
   bool MayNotRemoveKeys() const;
+  // True if there is more to do at once.
+  bool TickWorkload();
 
   // What the first shard has for all of the process.
   struct Process {

@@ -206,7 +206,7 @@ class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedSh
   std::vector<Connection*> held_;  // have replies that wait for the disk
   IdleSpin idle_spin_;
   TurnSlices slices_;             // of a cluster's node
-  bool background_work_ = false;  // Tick has more to do
+  bool background_work_ = true;   // Tick has more to do, or has not run yet
   bool background_steps_ = true;  // StepBackground has, or was not asked yet
 
   cluster::ShardGroups* groups_ = nullptr;    // null: this is no cluster's node

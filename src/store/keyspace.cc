@@ -152,6 +152,7 @@ Entry* Keyspace::Reshape(DbIndex db, const KeyRef& key, Found found, const Entry
       EmitNew(feed_, db, key.text);
   }
   if (entry->has_expiry()) table.NoteRank(key.hash, static_cast<uint64_t>(shape.expiry_ms));
+  pools_.workload().NoteWritten(db, key, *entry, /*is_new=*/!found);
   return entry;
 }
 
@@ -167,6 +168,7 @@ void Keyspace::Adopt(DbIndex db, const KeyRef& key, Entry* entry) {
   if (writes_are_shown_) [[unlikely]]
     ShowNewKey(tier_.get(), undo_log_, db, key, entry);
   NoteDeadlines(db, key, *entry);
+  pools_.workload().NoteWritten(db, key, *entry);
   if (table.observer != nullptr && entry->boxed()) [[unlikely]]
     table.observer->OnWritten(*entry);
 }
@@ -181,6 +183,7 @@ void Keyspace::RemoveKeepingValue(DbIndex db, const KeyRef& key, Found found) {
   BeforeWrite(db, key.partition, found.entry);
   Database& database = *Get(db);
   PartitionTable& table = database.tables[key.partition.value()];
+  pools_.workload().NoteRemoved(db, key, *found.entry);
   usage_.CountOut(database, table, *found.entry);
   Entry::Delete(table.Erase(SlotNow(table, key, found), key.hash));
 }
@@ -201,6 +204,7 @@ void Keyspace::RemoveKeepingValue(DbIndex db, const KeyRef& key, Found found) {
     BeforeWrite(db, key.partition, entry);
     entry->set_expiry_ms(expiry_ms);
     TableOf(db, key.partition)->NoteRank(key.hash, static_cast<uint64_t>(expiry_ms));
+    pools_.workload().NoteWritten(db, key, *entry);
     return entry;
   }
   if (!entry->has_expiry() && expiry_ms == Entry::kNoExpiry) return entry;

@@ -118,13 +118,9 @@ class Keyspace {
   // --- Time
   void SetNow(UnixMs now, ClockKind clock) {
     access_clock_.SetNow(now, clock);
-    FollowPools();
-  }
-  // Takes up new rules without waiting for the next SetNow.
-  void FollowPools() {
     if (options_->pools != nullptr || pools_.active()) [[unlikely]]
       pools_.Follow();
-    s3_fifo_.SetActive((access_clock_.kind() == ClockKind::kS3Fifo || pools_.has_s3_fifo()) &&
+    s3_fifo_.SetActive((clock == ClockKind::kS3Fifo || pools_.has_s3_fifo()) &&
                        !pools_.is_stand_in());
   }
   UnixMs now() const { return access_clock_.now(); }

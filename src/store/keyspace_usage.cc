@@ -87,6 +87,10 @@ void KeyspaceUsage::AddValueBytes(PartitionTable& table, const Entry& entry, siz
     table.observer->OnWriting(entry);
 }
 
+bool KeyspaceUsage::IsWriting(const Entry& entry) const {
+  return FindWriting(writing_, entry) != writing_.end();
+}
+
 void KeyspaceUsage::CountWritten() {
   for (const Writing& writing : writing_) {
     AddValueBytes(*writing.table, *writing.entry,
@@ -98,7 +102,8 @@ void KeyspaceUsage::CountWritten() {
 }
 
 size_t KeyspaceUsage::EntryBytes(const Entry& entry) const {
-  return entry.allocated_bytes() + kSlotBytes + keyspace_->ops(entry).outside_bytes(entry);
+  return entry.allocated_bytes() + kSlotBytes +
+         (entry.boxed() ? keyspace_->ops(entry).outside_bytes(entry) : 0);
 }
 
 size_t KeyspaceUsage::TableBytes() const {

@@ -48,6 +48,8 @@ class KeyspaceUsage {
   // Registers a new entry whose boxed value is yet to be filled in.
   void NoteNew(PartitionTable* table, const Entry* entry) { writing_.push_back({table, entry}); }
   bool is_writing() const { return !writing_.empty(); }
+  // Whether the entry's value may be unfinished.
+  bool IsWriting(const Entry& entry) const;
 
  private:
   // An entry whose boxed value the running command may change. The value is uncounted meanwhile.

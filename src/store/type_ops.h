@@ -94,6 +94,8 @@ struct TypeOps {
   size_t (*outside_bytes)(const Entry& entry);
   // How many elements (1 for a string): what decides between DEL and a lazy free.
   size_t (*length)(const Entry& entry);
+  // Of a string: what STRLEN returns. Else null.
+  size_t (*text_bytes)(const Entry& entry) = nullptr;
   // What OBJECT REFCOUNT returns: 1, or INT32_MAX for what Redis shares between keys.
   int64_t (*reference_count)(const Entry& entry);
   // A hash of the logical value, independent of encoding and of internal order.

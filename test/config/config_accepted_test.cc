@@ -403,7 +403,8 @@ TEST_CASE("every name is one of Redis's, or one of the few of our own") {
                                           "tls-http",
                                           "value-compression",
                                           "value-compression-max-bytes",
-                                          "value-compression-min-bytes"};
+                                          "value-compression-min-bytes",
+                                          "workload-window"};
   AcceptedFixture f;
   const auto defaults = RedisDefaults();
   for (const auto& [name, value] : f.All()) {

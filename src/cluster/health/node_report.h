@@ -39,15 +39,15 @@ struct ReportedLoad {
   static constexpr uint32_t kThreadsMax = 1024;
   static constexpr uint64_t kBytesMax = uint64_t{1} << 50;
 
-  uint32_t threads = 1;      // its shards
-  uint32_t cpu_percent = 0;  // of one core, all shards together
-  uint32_t evictions_per_s = 0;
-  uint64_t limit_bytes = 0;  // maxmemory, or else the machine's memory; 0: not known
-  uint64_t used_bytes = 0;   // without the logs' tails
-  uint64_t data_bytes = 0;   // part of that: the keys of its partitions
-  bool evicts = false;       // by its maxmemory-policy
-  bool balances = true;      // cluster-balance
-  bool is_moving = false;    // some partition that it leads is not where the placement wants it
+  uint32_t threads = 1;          // its shards
+  uint32_t cpu_percent = 0;      // of one core, all shards together
+  uint32_t evictions_per_s = 0;  // that cost a hit; earlier releases count all
+  uint64_t limit_bytes = 0;      // maxmemory, or else the machine's memory; 0: not known
+  uint64_t used_bytes = 0;       // without the logs' tails
+  uint64_t data_bytes = 0;       // part of that: the keys of its partitions
+  bool evicts = false;           // by its maxmemory-policy
+  bool balances = true;          // cluster-balance
+  bool is_moving = false;        // some partition that it leads is not where the placement wants it
   bool operator==(const ReportedLoad&) const = default;
 };
 

@@ -11,7 +11,7 @@ template <typename Visit>
 void ForEachKeyspacePools(const Services& services, const Visit& visit) {
   const auto show = [&](Keyspace* keyspace, bool is_of_copies) {
     if (keyspace == nullptr) return;
-    keyspace->FollowPools();
+    keyspace->pools().FollowAtOnce();
     if (keyspace->pools().active() &&
         &keyspace->pools().table() == services.process->pools->table())
       visit(keyspace->pools(), is_of_copies);

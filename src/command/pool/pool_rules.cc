@@ -128,7 +128,7 @@ Status PoolRules::Load(std::string_view text, FileLines lines) {
 
 void FollowPoolRules(const Services& services) {
   for (const Services* shard : services.process->shards) {
-    shard->keyspace->FollowPools();
+    shard->keyspace->pools().FollowAtOnce();
     shard->eviction->pool_limits().Follow();
   }
   if (services.cluster != nullptr) services.cluster->NoteSettings();

@@ -52,6 +52,7 @@ int64_t DeadlineInPool(CommandContext& context, const KeyRef& key, int64_t expir
 }
 
 void NoteDeletedInPool(CommandContext& context, const KeyRef& key) {
+  context.Owner(key).pools().workload().NoteDeleted(context.session.db, key);
   if (FillLeases* const leases = context.Owner(key).pools().fills())
     leases->NoteDeleted(context.session.db, key);
 }

@@ -107,6 +107,7 @@ AvailableValues::AvailableValues(available::Coordinator* coordinator, EngineOpti
       shard_(options, process.commands, process.types, process.config, process.clock) {
   keyspace().expiry().SuspendExpiry(true);
   keyspace().pools().ForgoFills();
+  keyspace().pools().workload().Stop();
   session_.internal = true;
   coordinator->set_values(this);
   coordinator->set_busy([this](Slot slot) { return copier_.IsBusy(slot); });

@@ -8,6 +8,8 @@ Vnode& ShardAvailable::MakeVnode() {
   Shard& shard = *state_.parts.shard;
   vnode_ = &state_.parts.available->VnodeOf(shard.index(), {state_.parts.now(), shard.now()});
   vnode_->FollowOrders();
+  vnode_->values().keyspace().pools().workload().ReportTo(&shard.keyspace().pools().workload(),
+                                                          Workload::Reads::kByPrefix);
   shard.eviction().set_others(this);
   return *vnode_;
 }

@@ -32,7 +32,8 @@ void LoadGauge::Measure(MonoUs now) {
   const auto passed_us = static_cast<double>(now - std::exchange(measured_at_, now));
   const double cpu = std::clamp(static_cast<double>(shared.cpu_us.exchange(0)) / passed_us, 0.0,
                                 static_cast<double>(context_->shards.size()));
-  const double evictions = static_cast<double>(shared.evictions.exchange(0)) * 1e6 / passed_us;
+  const double evictions =
+      static_cast<double>(shared.costly_evictions.exchange(0)) * 1e6 / passed_us;
   cpu_ += (cpu - cpu_) / kSummarySeconds;
   evictions_per_s_ += (evictions - evictions_per_s_) / kSummarySeconds;
   detail_ = {.is_moving = context_->node->MovingCount() > 0,

@@ -41,18 +41,22 @@ void TouchOwnKeys(const ShardState& state, const std::vector<TouchedKey>& keys) 
     const PartitionId partition(static_cast<uint16_t>(keys[i].partition));
     if (!state.groups[partition.value()].leading) {
       ConfirmCopy(state.copies(), db, partition, keys[i].hash);
-    } else if (Entry* const entry = served.sampler().EntryOfHash(db, partition, keys[i].hash)) {
-      served.pools().ClockOf(db, entry->key()).Touch(entry);
+      continue;
     }
+    Entry* const entry = served.sampler().EntryOfHash(db, partition, keys[i].hash);
+    if (entry != nullptr) served.pools().ClockOf(db, entry->key()).Touch(entry);
+    served.pools().workload().NoteReadAtCopy(db, keys[i].hash, entry);
   }
 }
 
 }  // namespace
 
-void CopyTouches::Add(DbIndex db, const KeyRef& key, const Entry& entry, MonoUs now) {
+void CopyTouches::Add(DbIndex db, const KeyRef& key, const Entry* entry, MonoUs now) {
   const AccessClock& clock = state_->parts.shard->keyspace().pools().ClockOf(db, key.text);
-  const bool counts = clock.kind() == ClockKind::kLfu || clock.kind() == ClockKind::kS3Fifo ||
-                      (clock.kind() == ClockKind::kLru && entry.clock() != clock.Fresh());
+  const ClockKind kind = clock.kind();
+  bool counts = key.hash < Workload::kSampledBelowMax;
+  if (entry != nullptr && kind == ClockKind::kLru) counts = entry->clock() != clock.Fresh();
+  if (entry != nullptr && (kind == ClockKind::kLfu || kind == ClockKind::kS3Fifo)) counts = true;
   const uint16_t leader = counts ? state_->PrimaryOf(key.partition) : ClusterMap::kNobody;
   if (leader != ClusterMap::kNobody) AddFor(leader, db, key, now);
 }

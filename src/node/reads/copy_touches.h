@@ -19,8 +19,8 @@ class CopyTouches {
   // `state` must outlive it.
   explicit CopyTouches(ShardState* state) : state_(state) {}
 
-  // Call it before the read touches the copy's `entry`.
-  void Add(DbIndex db, const KeyRef& key, const Entry& entry, MonoUs now);
+  // Call it before the read touches the copy's `entry`. Null: the read misses.
+  void Add(DbIndex db, const KeyRef& key, const Entry* entry, MonoUs now);
   // Call it once a turn.
   void AddKept(MonoUs now);
   MonoUs due() const { return due_; }

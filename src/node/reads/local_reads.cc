@@ -126,7 +126,7 @@ void LocalReads::Open(const Session& session, const Command& command, MonoUs now
     if (!key.is_copy) continue;
     ++unpublished_reads_;
     if (keyspace.now() != clock.now()) keyspace.SetNow(clock.now(), clock.kind());
-    if (touches && key.entry != nullptr) touches_.Add(session.db, key.ref, *key.entry, now);
+    if (touches) touches_.Add(session.db, key.ref, key.entry, now);
   }
 }
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "host/scheduling.h"
+#include "store/workload/recent_reads.h"
 
 namespace torc::cluster {
 namespace {
@@ -48,12 +49,32 @@ void LoadMeter::Publish(MonoUs now) {
   if (before_us >= 0) shared.cpu_us += published_cpu_us_ - before_us;
   // CONFIG RESETSTAT makes the counter smaller.
   const uint64_t evictions = state_->parts.shard->keyspace().stats().evicted_keys;
-  shared.evictions += evictions - std::min(evictions, published_evictions_);
+  const uint64_t costly =
+      std::min(evictions - std::min(evictions, published_evictions_), costly_evictions_left_);
+  shared.costly_evictions += costly;
+  costly_evictions_left_ -= costly;
   published_evictions_ = evictions;
   if (now < second_at_) return;
   second_at_ = now + 1'000'000;
   stride_ = std::max(kStrideMin, stride_ * std::exchange(sample_count_, 0) / kSamplesPerSecond);
+  costly_evictions_left_ = AvoidableMisses();
   Weigh();
+}
+
+uint64_t LoadMeter::AvoidableMisses() {
+  Keyspace& keyspace = state_->parts.shard->keyspace();
+  // It has no curve, and evicts only when its disk is full.
+  if (keyspace.tier() != nullptr) return UINT64_MAX;
+  RecentReads& reads = keyspace.pools().workload().reads();
+  const size_t node_count = state_->cluster_map.nodes.size();
+  if (std::exchange(node_count_, node_count) != node_count) reads.RestartCurves();
+  const uint64_t read_count = keyspace.stats().hits + keyspace.stats().misses;
+  const uint64_t last_reads =
+      read_count - std::min(read_count, std::exchange(read_count_, read_count));
+  const CurveTally tally = reads.Tally(std::nullopt);
+  const CurvePoint twice = PointOf(tally, kPresentScale + 1);
+  const double gain = twice.hit_ratio - twice.error - PointOf(tally, kPresentScale).hit_ratio;
+  return static_cast<uint64_t>(std::max(gain, 0.0) * static_cast<double>(last_reads));
 }
 
 void LoadMeter::Weigh() {

@@ -43,6 +43,8 @@ class LoadMeter {
   void Sample();
   void Publish(MonoUs now);
   void Weigh();
+  // Of the last second's misses, how many twice the memory would have avoided at least.
+  uint64_t AvoidableMisses();
 
   const ShardState* state_;
   Rng rng_{1};
@@ -57,6 +59,9 @@ class LoadMeter {
   // As last published.
   int64_t published_cpu_us_ = -1;  // -1: not yet
   uint64_t published_evictions_ = 0;
+  uint64_t costly_evictions_left_ = 0;  // in this second
+  uint64_t read_count_ = 0;
+  size_t node_count_ = 0;
   size_t weighed_bytes_ = 0;
   uint64_t weighed_map_count_ = 0;
 };

@@ -14,6 +14,8 @@ ShardState::ShardState(ShardGroupsParts given)
       groups(static_cast<size_t>(parts.options->keyspace.partition_count)) {
   parts.shard->services().lacking_features = &cluster_map.lacking_features;
   copy_shard->keyspace().pools().ForgoFills();
+  copy_shard->keyspace().pools().workload().ReportTo(&parts.shard->keyspace().pools().workload(),
+                                                     Workload::Reads::kByPrefix);
   copy_shard->keyspace().pools().s3_fifo().HoldCopiesFor(
       &parts.shard->keyspace().pools().s3_fifo());
 }

@@ -22,7 +22,8 @@ struct SharedLoad {
 
   std::vector<Partition> partitions;
   std::atomic<int64_t> cpu_us = 0;  // of all shards
-  std::atomic<uint64_t> evictions = 0;
+  // Evictions, but no more than the misses that twice the memory would have avoided.
+  std::atomic<uint64_t> costly_evictions = 0;
 };
 
 }  // namespace torc::cluster

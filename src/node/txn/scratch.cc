@@ -51,6 +51,8 @@ Scratch::Scratch(const ShardGroupsParts& parts)
       &no_log_;
   shard_.keyspace().pools().StandInFor(&parts.shard->keyspace().pools());
   shard_.keyspace().pools().ForgoFills();
+  shard_.keyspace().pools().workload().ReportTo(&parts.shard->keyspace().pools().workload(),
+                                                Workload::Reads::kAlsoByKey);
   shard_.services().lacking_features = parts.shard->services().lacking_features;
   shard_.feed().Add(this);
   session_.standalone = true;

@@ -46,6 +46,10 @@ void KeyspacePools::Follow() {
     clocks_[kind].SetNow(clock.now(), static_cast<ClockKind>(kind));
 }
 
+void KeyspacePools::FollowAtOnce() {
+  keyspace_->SetNow(keyspace_->now(), keyspace_->access_clock().kind());
+}
+
 template <typename Visit>
 void KeyspacePools::ForEachTable(const Visit& visit) {
   for (uint32_t db = 0; db < keyspace_->partitions().database_count(); ++db) {
@@ -136,10 +140,12 @@ void KeyspacePools::NoteExpiring(DbIndex db, PartitionId partition, const Entry&
 }
 
 void KeyspacePools::NoteCleared(PartitionId partition) {
+  workload_.NoteCleared();
   if (FillLeases* const leases = fills()) leases->NoteCleared(partition);
 }
 
 void KeyspacePools::NoteAllCleared() {
+  workload_.NoteCleared();
   for (int i = 0; fills() != nullptr && i < keyspace_->options().partition_count; ++i)
     NoteCleared(PartitionId(static_cast<uint16_t>(i)));
 }

@@ -17,6 +17,7 @@
 #include "store/access_clock.h"
 #include "store/database.h"
 #include "store/pool/pool_table.h"
+#include "store/workload/workload.h"
 
 namespace torc {
 
@@ -86,6 +87,8 @@ class KeyspacePools {
   bool active() const { return index_ != nullptr; }
   // Takes up the table of the keyspace's options, and the keyspace's time.
   void Follow();
+  // The same without waiting for the next Keyspace::SetNow.
+  void FollowAtOnce();
   const PoolTable& table() const { return *table_; }
   // Another number for each table that it has followed.
   uint64_t version() const { return version_; }
@@ -106,6 +109,9 @@ class KeyspacePools {
   void RankArrival(DbIndex db, const KeyRef& key, Entry* entry, const Entry* before);
   // Whether some rule may change the deadline of a string that is set.
   bool sets_deadlines() const { return sets_deadlines_; }
+
+  // What the pools are asked for, with or without rules.
+  Workload& workload() { return workload_; }
 
   // --- Fills (fill_leases.h)
 
@@ -165,6 +171,7 @@ class KeyspacePools {
   AccessClock* server_clock_;
   S3Fifo* s3_fifo_;
   const PrefixIndex* index_ = nullptr;  // table_'s
+  Workload workload_{keyspace_};
   std::vector<Pool> pools_;
   bool has_own_clocks_ = false;  // of another kind than the server's policy needs
   bool has_s3_fifo_ = false;

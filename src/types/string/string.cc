@@ -138,7 +138,11 @@ bool AssignInPlace(const StringPlace& place, std::string_view bytes, StringEncod
   }
   place.keyspace->BeforeWrite(place.db, place.key.partition, entry);
   if (!entry->ResizeInline(bytes.size())) return false;
-  if (entry->has_expiry()) place.keyspace->SetExpiry(place.db, place.key, place.found, expiry_ms);
+  if (entry->has_expiry()) {
+    place.keyspace->SetExpiry(place.db, place.key, place.found, expiry_ms);
+  } else {
+    place.keyspace->pools().workload().NoteWritten(place.db, place.key, *entry);
+  }
   entry->set_encoding(static_cast<uint8_t>(encoding));
   if (!bytes.empty()) std::memcpy(entry->mutable_inline_value(), bytes.data(), bytes.size());
   entry->set_clock(ClockFor(place));
@@ -289,6 +293,7 @@ Entry* SetInteger(const StringPlace& place, int64_t value, int64_t expiry_ms) {
     place.keyspace->BeforeWrite(place.db, place.key.partition, entry);
     StoreInt(entry, value);
     entry->set_clock(ClockFor(place));
+    place.keyspace->pools().workload().NoteWritten(place.db, place.key, *entry);
     return entry;
   }
   char bytes[sizeof(value)];
@@ -540,6 +545,7 @@ const TypeOps kStringType = {.name = "string",
                              .copy_value = CopyValue,
                              .outside_bytes = OutsideBytes,
                              .length = Length,
+                             .text_bytes = StringBytes,
                              .reference_count = ReferenceCount,
                              .digest = DigestValue,
                              .share_value = ShareBlob,

@@ -98,9 +98,9 @@ TEST_CASE_FIXTURE(ScaledFleet, "idle nodes stay while the data needs them, with 
 TEST_CASE_FIXTURE(ScaledFleet, "a full cache keeps its nodes, and grows while it evicts fast") {
   node_count = 4;
   evicts = true;
-  evictions_per_s = 900;
+  evictions_per_s = 90;
   CHECK(Run(3600) == NodeCounts{4});
-  evictions_per_s = 1100;
+  evictions_per_s = 110;
   CHECK(Run(40) == NodeCounts{4, 5});
   CHECK(advisor.target().reason == ScaleAdvisor::Reason::kEvictions);
 }

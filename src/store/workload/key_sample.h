@@ -1,0 +1,141 @@
+#pragma once
+// KeySample: follows the keys whose hash is below a bound, also after they have gone, and plays what
+// happens to them through ScaledCaches. The bound falls when there are too many (Waldspurger and others,
+// "Efficient MRC construction with SHARDS", FAST 2015).
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "store/keyspace.h"
+#include "store/workload/recent_reads.h"
+#include "store/workload/scaled_caches.h"
+
+namespace torc {
+
+class KeySample {
+ public:
+  // Both must outlive it.
+  KeySample(Keyspace* keyspace, RecentReads* reads);
+
+  uint64_t sampled_below() const { return sampled_below_; }
+  // Of the keys that the largest cache would have, and some that it had.
+  double EstimateKeys() const { return static_cast<double>(keys_.size()) / share(); }
+  // Whether the key was read since it was created; nothing if it is not followed.
+  std::optional<bool> WasRead(DbIndex db, uint64_t hash) const;
+
+  // --- As Workload's taps. Keys that are not below the bound are ignored.
+
+  void NoteRead(DbIndex db, uint64_t hash, std::string_view text, const Entry* entry) {
+    FollowedKey* const key = entry == nullptr ? nullptr : Find(db, hash);
+    if (key == nullptr || !IsPlain(*key)) return NoteOtherRead(db, hash, text, entry);
+    Use(key);
+    key->was_read = true;
+  }
+  void NoteUnnamedMiss(DbIndex db, uint64_t hash);
+  void NoteWritten(DbIndex db, const KeyRef& ref, const Entry& entry, bool is_new) {
+    FollowedKey* const key = entry.boxed() || is_new ? nullptr : Find(db, ref.hash);
+    if (key == nullptr || !IsPlain(*key) || key->bytes != InlineBytes(entry))
+      return NoteOtherWrite(db, ref, entry, is_new);
+    key->used_at = key->written_at = ++event_;
+    if (entry.has_expiry() || key->ttl != FollowedKey::kNever) Renew(key, entry);
+  }
+  // A collection grows slowly as a rule, and to weigh it takes a look-up: one change in eight does that.
+  void NoteChanging(DbIndex db, const KeyRef& ref, const Entry& entry) {
+    FollowedKey* const key = ++event_ % 8 == 0 ? nullptr : Find(db, ref.hash);
+    if (key == nullptr || !IsPlain(*key)) return NoteOtherWrite(db, ref, entry, false);
+    key->used_at = key->written_at = event_;
+  }
+  void NoteDeleted(DbIndex db, uint64_t hash);
+  void NoteCleared();
+
+  // Some times a second, between commands.
+  void Follow(const WorkloadRoom& room);
+  // Raises the bound if few keys are below it.
+  void Widen();
+
+ private:
+  using Place = ScaledCaches::Place;
+  static constexpr Place kNoPlace = UINT16_MAX;
+  static constexpr int kTimeShift = 5;  // from milliseconds
+  // A write whose size is known only when its command has ended.
+  struct OpenWrite {
+    DbIndex db;
+    PartitionId partition;
+    uint64_t hash;
+  };
+
+  double share() const { return static_cast<double>(sampled_below_) * 0x1p-64; }
+  uint32_t TimeOf(int64_t unix_ms) const {
+    return static_cast<uint32_t>(
+        std::clamp<int64_t>((unix_ms - began_.value()) >> kTimeShift, 0, FollowedKey::kNever - 1));
+  }
+  ScaledCaches::Now now() const { return {event_, TimeOf(keyspace_->now().value())}; }
+  uint32_t DeadlineOf(const Entry& entry) const {
+    return entry.has_expiry() ? TimeOf(entry.expiry_ms()) : FollowedKey::kNever;
+  }
+  uint32_t TtlOf(uint32_t deadline) const {
+    return deadline == FollowedKey::kNever ? deadline : deadline - std::min(deadline, now().time);
+  }
+  static uint32_t InlineBytes(const Entry& entry) {
+    return static_cast<uint32_t>(entry.allocated_bytes() + KeyspaceUsage::kSlotBytes);
+  }
+  // Whether all caches have it, and go on having it.
+  bool IsPlain(const FollowedKey& key) const {
+    return key.held == kAllScales && !key.awaits_fill &&
+           (key.first_deadline == FollowedKey::kNever || now().time <= key.first_deadline);
+  }
+  void Use(FollowedKey* key) {
+    key->used_at = ++event_;
+    key->uses = static_cast<uint8_t>(key->uses + (key->uses < UINT8_MAX ? 1 : 0));
+    key->proven = key->held;
+  }
+
+  // The key's slot, or the free one where it would be.
+  size_t SlotOf(DbIndex db, uint64_t hash) const {
+    for (size_t slot = hash + db.value();; ++slot) {
+      slot &= slots_.size() - 1;
+      const Place place = slots_[slot];
+      if (place == kNoPlace ||
+          (keys_[place].hash == hash && keys_[place].db == static_cast<uint16_t>(db.value())))
+        return slot;
+    }
+  }
+  FollowedKey* Find(DbIndex db, uint64_t hash) {
+    const Place place = slots_[SlotOf(db, hash)];
+    return place == kNoPlace ? nullptr : &keys_[place];
+  }
+  Place PlaceOf(const FollowedKey& key) const { return static_cast<Place>(&key - keys_.data()); }
+  // Null if the key is not below the bound. Other keys may move.
+  FollowedKey* FindOrAdd(DbIndex db, uint64_t hash, std::string_view text);
+  void Reindex();
+  void Thin();
+  void Clear();
+  void SetLimits();
+
+  void NoteOtherRead(DbIndex db, uint64_t hash, std::string_view text, const Entry* entry);
+  void NoteHit(FollowedKey* key, const Entry& entry);
+  void NoteMiss(FollowedKey* key);
+  void NoteOtherWrite(DbIndex db, const KeyRef& ref, const Entry& entry, bool is_new);
+  void EndOpenWrite();
+  void Write(FollowedKey* key, const Entry& entry, size_t bytes);
+  void Renew(FollowedKey* key, const Entry& entry);
+
+  Keyspace* keyspace_;
+  RecentReads* reads_;
+  const UnixMs began_;
+  uint64_t sampled_below_ = Workload::kSampledBelowMax;
+  std::vector<FollowedKey> keys_;
+  std::vector<Place> slots_;  // open addressing, at most half full
+  ScaledCaches caches_;
+  uint32_t event_ = 0;
+  std::optional<uint32_t> cleared_at_;
+  std::optional<OpenWrite> open_write_;
+  WorkloadRoom room_;
+  uint64_t pools_version_ = 0;
+};
+
+}  // namespace torc
