@@ -94,6 +94,7 @@ class AclSelector {
   bool AllowsKey(std::string_view key, uint16_t use) const;
   // The same for every key that begins so.
   bool AllowsPrefix(std::string_view prefix, uint16_t use) const;
+  bool AllowsDatabase(uint32_t db) const;
   // Whether every possible key can be read.
   bool ReadsAllKeys() const;
   // `as_pattern`: `channel` is a pattern to subscribe to, and must equal one of the selector's.
@@ -115,7 +116,6 @@ class AclSelector {
   AclFault AddKeyPattern(std::string_view rule);
   AclFault AddChannel(std::string_view pattern);
   AclFault SetDatabases(std::string_view ids);
-  bool AllowsDatabase(uint32_t db) const;
   AclVerdict CheckDatabases(AclCall& call) const;
   AclVerdict CheckFlushKey(AclCall& call) const;
   void AllowAllCommands(bool allow);

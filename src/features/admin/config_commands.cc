@@ -9,6 +9,7 @@
 #include "command/context.h"
 #include "command/pool/pool_figures.h"
 #include "command/pool/pool_rules.h"
+#include "command/pool/workload_report.h"
 #include "command/tracking.h"
 #include "features/admin/access.h"
 #include "features/admin/admin_commands.h"
@@ -124,6 +125,7 @@ void ConfigResetstat(CommandContext& context, ArgCursor /*args*/) {
     stats.changes = changes;
   }
   ResetPoolStats(context.services);
+  ResetWorkload(context.services);
   if (context.services.process->server != nullptr) context.services.process->server->ResetStats();
   context.reply.Ok();
 }

@@ -5,9 +5,11 @@
 #include <vector>
 
 #include "base/release_feature.h"
+#include "command/acl/access.h"
 #include "command/cluster/cluster_interface.h"
 #include "command/context.h"
 #include "command/pool/pool_rules.h"
+#include "command/pool/workload_replies.h"
 #include "command/value_type.h"
 #include "resp/errors.h"
 
@@ -27,12 +29,13 @@ constexpr CommandSpec PoolSub(std::string_view name, Arity arity, uint32_t flags
           .summary = summary};
 }
 
-constexpr CommandSpec kPool = {.name = "pool",
-                               .arity = AtLeast(2),
-                               .group = Group::kServer,
-                               .since = "8.0.0",
-                               .complexity = "Depends on the subcommand.",
-                               .summary = "Shows and changes the rules of pools."};
+constexpr CommandSpec kPool = {
+    .name = "pool",
+    .arity = AtLeast(2),
+    .group = Group::kServer,
+    .since = "8.0.0",
+    .complexity = "Depends on the subcommand.",
+    .summary = "Shows and changes the rules of pools, and explains the cache."};
 
 // False: replied why the cluster cannot take new rules.
 bool MayChangePools(CommandContext& context) {
@@ -124,6 +127,48 @@ constexpr CommandSpec kPoolInvalidate =
     PoolSub("invalidate", Exactly(2), 0, {},
             "Drops the values that are in their grace, and takes the fills under way for stale.");
 
+void PoolWorkload(CommandContext& context, ArgCursor /*args*/) {
+  ReplyOfWorkload(ReportWorkload(context.services, PrefixesWantedBy(context.command)),
+                  context.session, context.command, context.argv, context.reply);
+}
+
+constexpr CommandSpec WorkloadSub(std::string_view name, Arity arity, std::string_view syntax,
+                                  std::string_view summary, uint32_t flags = 0) {
+  CommandSpec spec = PoolSub(name, arity, flags | kStale, syntax, summary);
+  spec.complexity = "O(N) with N the size of the samples, which is bounded";
+  spec.tips = "NONDETERMINISTIC_OUTPUT";
+  return spec;
+}
+
+constexpr CommandSpec kPoolCurve =
+    WorkloadSub("curve", AtLeast(2), "[name]",
+                "Predicts the hit ratio with a quarter to eight times the memory.");
+constexpr CommandSpec kPoolPrefixes =
+    WorkloadSub("prefixes", AtLeast(2), "[COUNT count]",
+                "Returns the families of keys, with their memory, hits and misses.");
+constexpr CommandSpec kPoolStats =
+    WorkloadSub("stats", Exactly(2), {},
+                "Returns memory, recent hits, causes of misses and the curve, in all and by pool.");
+
+Advanced AdvanceSurvey(CommandContext& context) {
+  return PrepareSurvey(context.services) ? Advanced::kWholly : Advanced::kPartly;
+}
+
+void PoolTally(CommandContext& context, ArgCursor args) {
+  if (args.remaining() == 1 && args.Take("PREPARE"))
+    return context.reply.Integer(PrepareSurvey(context.services) ? 1 : 0);
+  const WithPrefixes with_prefixes = args.Take("PREFIXES") ? WithPrefixes::kYes : WithPrefixes::kNo;
+  if (!args.Done(context.reply)) return;
+  if (with_prefixes == WithPrefixes::kYes && !MayDoEverything(context.session))
+    return context.reply.Error(
+        "NOPERM this is for nodes and for users without restrictions: use POOL PREFIXES");
+  WriteWorkloadReport(ReportWorkload(context.services, with_prefixes), context.reply);
+}
+
+constexpr CommandSpec kPoolTally =
+    WorkloadSub("tally", AtLeast(2), "[PREFIXES | PREPARE]",
+                "Returns this node's part of POOL CURVE, PREFIXES and STATS.", kSystemCommand);
+
 }  // namespace
 
 void RegisterPoolCommands(CommandRegistry& registry) {
@@ -133,6 +178,11 @@ void RegisterPoolCommands(CommandRegistry& registry) {
   registry.Add(kPoolList, PoolList);
   registry.Add(kPoolLoad, PoolLoad);
   registry.Add(kPoolInvalidate, PoolInvalidate);
+  registry.Add(kPoolCurve, PoolWorkload);
+  registry.Add(kPoolStats, PoolWorkload);
+  registry.Add(kPoolPrefixes, PoolWorkload);
+  registry.AdvancesBy(AdvanceSurvey);
+  registry.Add(kPoolTally, PoolTally);
 }
 
 }  // namespace torc

@@ -1,5 +1,5 @@
 #pragma once
-// POOL and INFO pools (conf/manual/POOLS.md).
+// POOL, INFO pools and INFO keysizes (conf/manual/POOLS.md, WORKLOAD.md).
 
 #include "command/command_registry.h"
 #include "command/services.h"

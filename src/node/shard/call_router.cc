@@ -7,6 +7,7 @@
 #include "command/dispatcher.h"
 #include "command/session.h"
 #include "command/transaction.h"
+#include "features/keys/match_deletion.h"
 #include "node/available/available_node.h"
 #include "node/driver/messages.h"
 #include "node/driver_bug.h"
@@ -317,8 +318,7 @@ Route CallRouter::JudgeWithoutSlot(Session& session, const Command& command, Arg
     if (came_us && route->kind == Route::Kind::kRetry) session.cluster->waits_since_us = came_us;
     return *route;
   }
-  const bool is_of_cluster =
-      command.spec.group == torc::Group::kSearch || command.advance != nullptr;
+  const bool is_of_cluster = command.spec.group == torc::Group::kSearch || IsMatchDeletion(command);
   if (is_of_cluster && session.transaction == nullptr) {
     if (const auto route = coordinator_->RouteOf(session, command, argv)) return *route;
   }

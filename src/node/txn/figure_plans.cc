@@ -1,5 +1,5 @@
-// Plans for commands that tell who causes the load: HOTKEYS and ACL USAGE. They are wanted most when a
-// node is in trouble, so they do without one that does not answer or has an earlier release.
+// Plans for commands that tell who causes the load: HOTKEYS, ACL USAGE and POOL's reports. They are wanted
+// most when a node is in trouble, so they do without one that does not answer.
 
 #include <algorithm>
 #include <functional>
@@ -7,7 +7,9 @@
 #include <utility>
 
 #include "base/key_slot.h"
+#include "command/pool/workload_replies.h"
 #include "node/txn/plan.h"
+#include "resp/errors.h"
 
 namespace torc::cluster {
 namespace {
@@ -93,6 +95,20 @@ void WriteHotkeysField(ReplyWriter& reply, std::string_view name,
   reply.Integer(is_shared ? spread.most : spread.sum);
 }
 
+// True once the nodes' replies to POOL TALLY are there. Before that they survey their keys, in slices.
+bool HasTallies(Stage& stage, WithPrefixes with_prefixes) {
+  constexpr int kSlicesMax = 100;
+  Words& asked = stage.call().memory;
+  if (stage.number() > 0 && asked.back() != "PREPARE") return true;
+  const bool prepares = stage.number() == 0 || (stage.number() < kSlicesMax &&
+                                                std::ranges::count(stage.answers(), ":0\r\n") > 0);
+  asked = {"POOL", "TALLY"};
+  if (with_prefixes == WithPrefixes::kYes) asked.emplace_back(prepares ? "PREPARE" : "PREFIXES");
+  stage.NoteProgress();
+  stage.OnNodes(Stage::Nodes::kAllThatAnswer, Step::Op::kNodeCommand, asked);
+  return false;
+}
+
 }  // namespace
 
 void PlanHotkeysChange(Stage& stage) {
@@ -139,6 +155,29 @@ void PlanUsage(Stage& stage) {
         reply.Integer(SpreadOf(values).sum);
       }
     }
+  });
+}
+
+void PlanWorkload(Stage& stage) {
+  const Command& command = *stage.call().command;
+  if (!HasTallies(stage, PrefixesWantedBy(command))) return;
+  std::optional<WorkloadReport> sum;
+  for (const std::string& answer : stage.answers()) {
+    if (answer.empty()) continue;
+    std::optional<WorkloadReport> report = ParseWorkloadReport(answer);
+    if (!report)
+      return stage.Reply(EncodedError(
+          "ERR Another node has a release that lacks this command: ask each node on its port"));
+    if (sum) {
+      sum->Add(*report);
+    } else {
+      sum = std::move(report);
+    }
+  }
+  if (!sum) return stage.Reply(EncodedError(errors::kClusterDown));
+  FoldRows(&sum->rows);
+  stage.ReplyBy([&](ReplyWriter& reply) {
+    ReplyOfWorkload(*std::move(sum), stage.client(), command, stage.argv(), reply);
   });
 }
 

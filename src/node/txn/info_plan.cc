@@ -60,6 +60,27 @@ std::string TextOfFigures(const LineFigures& lines) {
   return text;
 }
 
+// Of lines like "db0_distrib_sets_items:4=1,1K=2": by the line's name and the length, a label and its count.
+using KeySizes =
+    std::map<std::string_view, std::map<uint64_t, std::pair<std::string_view, int64_t>>>;
+
+void AddKeySizes(std::string_view name, std::string_view list, KeySizes* lines) {
+  for (const std::string_view bin : Split(list, ',')) {
+    const std::string_view label = bin.substr(0, bin.find('='));
+    auto& [known_label, count] = (*lines)[name][ParseMemory(label).value_or(UINT64_MAX)];
+    known_label = label;
+    count += ParseInt64(bin.substr(bin.find('=') + 1)).value_or(0);
+  }
+}
+
+std::string TextOfKeySizes(const KeySizes& sizes) {
+  LineFigures lines;
+  for (const auto& [name, bins] : sizes) {
+    for (const auto& [length, bin] : bins) lines[name].push_back(bin);
+  }
+  return TextOfFigures(lines);
+}
+
 void ReplaceSection(std::string* info, std::string_view heading, std::string_view lines) {
   const size_t at = info->find(heading);
   if (at == std::string::npos) return;
@@ -104,6 +125,7 @@ std::string InfoOfAll(const std::vector<std::string>& replies) {
   LineFigures commands;
   LineFigures errors;
   LineFigures pools;
+  KeySizes sizes;
   for (const std::string& reply : replies) {
     if (!reply.starts_with('$')) continue;
     for (const std::string_view line : Split(TextOf(reply), '\n')) {
@@ -112,6 +134,8 @@ std::string InfoOfAll(const std::vector<std::string>& replies) {
       if (name.starts_with("cmdstat_")) AddFigures(name, value, &commands);
       if (name.starts_with("errorstat_")) AddFigures(name, value, &errors);
       if (name.starts_with("pool_")) AddFigures(name, value, &pools);
+      if (name.find("_distrib_") != std::string_view::npos && name.starts_with("db"))
+        AddKeySizes(name, value, &sizes);
       if (std::ranges::count(kAddedFields, name) > 0) sums[name] += ParseInt64(value).value_or(0);
     }
   }
@@ -120,6 +144,7 @@ std::string InfoOfAll(const std::vector<std::string>& replies) {
   ReplaceSection(&info, "# Commandstats\r\n", TextOfFigures(commands));
   ReplaceSection(&info, "# Errorstats\r\n", TextOfFigures(errors));
   ReplaceSection(&info, "# Pools\r\n", TextOfFigures(pools));
+  ReplaceSection(&info, "# Keysizes\r\n", TextOfKeySizes(sizes));
   return info;
 }
 

@@ -33,7 +33,8 @@ std::string RunNodeCommand(const ShardState& state, const Step& step) {
     if (step.op == Step::Op::kDigest)
       return command->full_name == "acl|getuser" || command->full_name == "function|dump" ||
              command->full_name == "pool|list";
-    return NodePlanOf(*command) != nullptr && !ListensToNodes(*command);
+    return command->full_name == "pool|tally" ||
+           (NodePlanOf(*command) != nullptr && !ListensToNodes(*command));
   };
   if (command == nullptr || !is_allowed()) {
     return "-ERR another node has asked for a command that this one does not run for it\r\n";

@@ -344,6 +344,9 @@ Plan NodePlanOf(const Command& command) {
       {"hotkeys|reset", PlanHotkeysChange},
       {"hotkeys|get", PlanHotkeysGet},
       {"pool|invalidate", PlanEverywhere},
+      {"pool|curve", PlanWorkload},
+      {"pool|prefixes", PlanWorkload},
+      {"pool|stats", PlanWorkload},
       {"acl|usage", PlanUsage},
       {"info", PlanInfo}};
   for (const auto& [name, plan] : kPlans) {

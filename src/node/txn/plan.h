@@ -172,6 +172,7 @@ void PlanInfo(Stage& stage);
 void PlanHotkeysChange(Stage& stage);
 void PlanHotkeysGet(Stage& stage);
 void PlanUsage(Stage& stage);
+void PlanWorkload(Stage& stage);
 // Its plan only prepares the nodes: the command itself runs on the connection.
 inline bool ListensToNodes(const Command& command) {
   return command.full_name == "monitor" || command.full_name == "client|tracking";

@@ -1,0 +1,16 @@
+#pragma once
+// The replies of POOL CURVE, POOL PREFIXES and POOL STATS (conf/manual/WORKLOAD.md). A server's handler and
+// a cluster's plan both end here.
+
+#include "command/command_registry.h"
+#include "command/pool/workload_report.h"
+#include "command/session.h"
+
+namespace torc {
+
+// Whether the command's report needs its rows.
+WithPrefixes PrefixesWantedBy(const Command& command);
+void ReplyOfWorkload(WorkloadReport report, const Session& client, const Command& command,
+                     Argv argv, ReplyWriter& reply);
+
+}  // namespace torc
