@@ -60,15 +60,15 @@ class Monitoring(unittest.TestCase):
         self.addCleanup(node.close)
         node.call("CONFIG", "SET", "cluster-slot-stats-enabled", "yes")
         node.call("GET", "key")
-        # There are no figures of pools, types and errors before there are any.
+        # There are no figures of pools, types, prefixes and errors before there are any.
         client = Client(primary.port)
         self.addCleanup(client.close)
         client.call("POOL", "SET", "cache", "db", 1)
-        client.call("SET", "key", "value")
+        client.call("MSET", *(word for number in range(1000) for word in (f"key:{number}", "value")))
         with self.assertRaises(ReplyError):
             client.call("GET")
-        # A copy that nobody reads stays in progress.
-        stalled, stalled_port = self.start("--rdbcompression", "no")
+        # A copy that nobody reads stays in progress. Without a tier there is a curve, too.
+        stalled, stalled_port = self.start("--rdbcompression", "no", "--maxmemory", "1gb")
         idle_replica = Client(stalled.port)
         self.addCleanup(idle_replica.close)
         idle_replica.call("SETRANGE", "large", 40_000_000, "v")

@@ -12,10 +12,12 @@
 #include "http/metrics.h"
 #include "http/status_document.h"
 #include "http/status_page.h"
+#include "http/workload_document.h"
 
 namespace torc {
 namespace {
 
+constexpr std::string_view kWorkloadPath = "/v1/workload";
 constexpr std::string_view kNobodyAnswers = "The server has closed the connection: try again.";
 
 // Nobody needs a password to hear that the server lives.
@@ -33,6 +35,7 @@ const std::vector<HttpSession::Route>& HttpSession::Routes() {
       {"/metrics", read, &HttpSession::AnswerMetrics},
       {"/", read, &HttpSession::AnswerPage},
       {"/v1/status", read, &HttpSession::AnswerStatus},
+      {kWorkloadPath, read, &HttpSession::AnswerWorkload},
       {"/livez", read, &HttpSession::AnswerLive},
       {"/readyz", read, &HttpSession::AnswerReady},
       {"/servez", read, &HttpSession::AnswerServing},
@@ -50,11 +53,12 @@ void HttpSession::Answer(HttpRequest request) {
   if (route == routes.end()) {
     return done_(HttpReply::Text(404,
                                  "There are /, /metrics, /livez, /readyz, /servez, /stopz, "
-                                 "/v1/status, /v1/keys and /v1/keys/{key}."));
+                                 "/v1/status, /v1/workload, /v1/keys and /v1/keys/{key}."));
   }
   const auto& methods = route->methods;
   if (std::find(methods.begin(), methods.end(), request_.method) != methods.end()) {
-    if (!route->path.starts_with("/v1/keys")) LookAt(ShardClient::Sees::kNode);
+    if (!route->path.starts_with("/v1/keys"))
+      LookAt(route->path == kWorkloadPath ? ShardClient::Sees::kCluster : ShardClient::Sees::kNode);
     return (this->*route->handler)();
   }
   std::string allowed;
@@ -126,8 +130,12 @@ void HttpSession::Prepare(const KeyQuorum& quorum, Then then) {
 
 // --- Keys
 
+bool HttpSession::ShowsKeys() const {
+  return openness_ == HttpOpenness::kAllHavePasswords || IsHostAddress(request_.host);
+}
+
 bool HttpSession::RefusesName() const {
-  if (openness_ == HttpOpenness::kAllHavePasswords || IsHostAddress(request_.host)) return false;
+  if (ShowsKeys()) return false;
   done_(HttpReply::Text(
       403,
       "While a user needs no password, keys are served by the machine's address only: use it "
@@ -229,7 +237,8 @@ void HttpSession::AnswerStop() {
 
 void HttpSession::AnswerMetrics() {
   const int64_t now_s = parts_->clock->WallMs() / 1000;
-  AskAsUser(MetricsCommands(), [this, now_s](const std::vector<Reply>& replies) {
+  const KeyNames names = ShowsKeys() ? KeyNames::kShown : KeyNames::kHidden;
+  AskAsUser(MetricsCommands(names), [this, now_s](const std::vector<Reply>& replies) {
     if (replies[0].error()) return done_(ReplyForError(replies[0].text));
     done_({.body = MetricsText(replies, now_s),
            .content_type = "text/plain; version=0.0.4; charset=utf-8"});
@@ -242,6 +251,15 @@ void HttpSession::AnswerStatus() {
   AskAsUser(StatusCommands(), [this, now_ms](const std::vector<Reply>& replies) {
     if (replies[0].error()) return done_(ReplyForError(replies[0].text));
     done_(HttpReply::Json(StatusJson(replies, now_ms)));
+  });
+}
+
+void HttpSession::AnswerWorkload() {
+  if (RefusesName()) return;
+  const int64_t now_ms = parts_->clock->WallMs();
+  AskAsUser(WorkloadCommands(), [this, now_ms](const std::vector<Reply>& replies) {
+    if (std::ranges::all_of(replies, &Reply::error)) return done_(ReplyForError(replies[0].text));
+    done_(HttpReply::Json(WorkloadJson(replies, now_ms)));
   });
 }
 

@@ -69,8 +69,11 @@ class HttpSession final : private SharedReads::Reader {
   void AnswerKey();
   void AnswerBatch();
   void AnswerStatus();
+  void AnswerWorkload();
   void AnswerPage();
-  // Whether keys are not shown to who calls the server by this name; the request is answered then.
+  // Whether keys are shown to who calls the server by this name.
+  bool ShowsKeys() const;
+  // If not, it answers the request.
   bool RefusesName() const;
   void RunKeyCommand();
   void OpenClient();

@@ -33,6 +33,12 @@ bool IsDecimal(std::string_view text) {
 
 }  // namespace
 
+std::string JsonName(std::string_view name) {
+  std::string out(name);
+  std::replace(out.begin(), out.end(), '-', '_');
+  return out;
+}
+
 void JsonWriter::BeginValue() {
   if (follows_) out_ += ',';
   follows_ = true;

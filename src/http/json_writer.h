@@ -14,6 +14,9 @@
 
 namespace torc {
 
+// A name in a reply, with _ for -.
+std::string JsonName(std::string_view name);
+
 class JsonWriter {
  public:
   // '{' or '[', and what closes it.

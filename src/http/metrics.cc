@@ -11,6 +11,7 @@
 #include "http/info_fields.h"
 #include "http/metric_families.h"
 #include "http/metric_names.h"
+#include "http/workload_metrics.h"
 #include "store/pool/keyspace_pools.h"
 
 namespace torc {
@@ -31,6 +32,8 @@ enum Asked : size_t {
   kDatabases,
   kClusterInfo,
   kSlotStats,
+  kPoolStats,
+  kPrefixes,  // the last: it may be left out
   kAskedCount,
 };
 
@@ -68,6 +71,8 @@ class MetricsWriter {
     Spikes();
     Slowlog();
     Cluster();
+    AddPoolStatsMetrics(replies_[kPoolStats], &out_);
+    if (replies_.size() > kPrefixes) AddPrefixMetrics(replies_[kPrefixes], &out_);
     return out_.Text();
   }
 
@@ -339,7 +344,7 @@ class MetricsWriter {
 
 }  // namespace
 
-std::vector<std::vector<std::string>> MetricsCommands() {
+std::vector<std::vector<std::string>> MetricsCommands(KeyNames names) {
   std::vector<std::vector<std::string>> out(kAskedCount);
   out[kInfo] = {"INFO"};
   out[kCommandStats] = {"INFO", "COMMANDSTATS"};
@@ -351,6 +356,9 @@ std::vector<std::vector<std::string>> MetricsCommands() {
   out[kDatabases] = {"CONFIG", "GET", "databases"};
   out[kClusterInfo] = {"CLUSTER", "INFO"};
   out[kSlotStats] = {"INFO", "SLOTSTATS"};
+  out[kPoolStats] = {"POOL", "STATS"};
+  out[kPrefixes] = {"POOL", "PREFIXES", "COUNT", "20"};
+  if (names == KeyNames::kHidden) out.pop_back();
   return out;
 }
 

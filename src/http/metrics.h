@@ -12,8 +12,10 @@
 
 namespace torc {
 
+// Prefixes are parts of keys.
+enum class KeyNames : bool { kHidden, kShown };
 // What to ask for.
-std::vector<std::vector<std::string>> MetricsCommands();
+std::vector<std::vector<std::string>> MetricsCommands(KeyNames names = KeyNames::kShown);
 // Of the replies, in the same order. The first must not be an error; others may, and lack then.
 std::string MetricsText(const std::vector<Reply>& replies, int64_t now_unix_s);
 

@@ -49,12 +49,6 @@ std::optional<std::string_view> PlaceInFamily(const FieldFamily& family, std::st
   return name.substr(family.prefix.size());
 }
 
-std::string JsonName(std::string_view name) {
-  std::string out(name);
-  std::replace(out.begin(), out.end(), '-', '_');
-  return out;
-}
-
 class StatusWriter {
  public:
   explicit StatusWriter(const std::vector<Reply>& replies) : replies_(replies) {}
