@@ -7,6 +7,7 @@ Needs Debian's packages chromium, chromium-driver and python3-selenium.
 """
 import http.server
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -23,7 +24,9 @@ from selenium.webdriver.support.ui import WebDriverWait
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 from cluster_under_test import Client, Cluster, ClusterClient  # noqa: E402
 from free_ports import free_port  # noqa: E402
+from read_through import Application  # noqa: E402
 from server_under_test import Server, take_flags  # noqa: E402
+from standalone_cluster import StandaloneCluster  # noqa: E402
 
 SERVER = ""
 TIMEOUT_S = 30
@@ -53,6 +56,15 @@ def start_browser(folder):
         options.add_argument("--no-sandbox")
     options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
     return webdriver.Chrome(service=Service("/usr/bin/chromedriver"), options=options)
+
+
+def fill_cache(port):
+    """Half of the reads are hits."""
+    application = Application(port)
+    requests = [(b"large:%d" % number, 5000, 0) for number in range(500)]
+    requests += [(b"<b>:%d" % number, 10, 0) for number in range(1000)]
+    application.run(requests * 2)
+    application.close()
 
 
 class PageTest(unittest.TestCase):
@@ -122,20 +134,36 @@ class SingleServer(PageTest):
         client = Client(server.port)
         self.addCleanup(client.close)
         self.open()
-        self.wait_text("#tables", "noeviction, max 1")
+        self.wait("no pool is shown", lambda: re.search(r"jobs\s+noeviction.*\s1 MiB", self.text("[aria-label=Pools]"), re.S))
         self.assertEqual(self.text("#notices"), "")
         for number in range(1000):
             client.call("SET", f"job:{number}", "x" * 1000)
         self.wait_text("#notices", "The pool jobs is nearly full")
         self.assertEqual(self.browser.get_log("browser"), [])
 
+    def test_the_curve_is_drawn_and_prefixes_sort(self):
+        fill_cache(self.start("--maxmemory", "64mb", "--maxmemory-policy", "allkeys-s3fifo").port)
+        self.open()
+        self.wait_text("#curve", "you are here")
+        self.assertIn("50%", self.text("#totals"))
+
+        def prefixes():
+            return [cell.text for cell in self.browser.find_elements(By.CSS_SELECTOR, "[aria-label=Prefixes] td:first-child")]
+        self.assertEqual(prefixes(), ["large:*", "<b>:*"])
+        self.browser.find_element(By.XPATH, "//table[@aria-label='Prefixes']//button[.='Keys']").send_keys(Keys.ENTER)
+        self.assertEqual(prefixes(), ["<b>:*", "large:*"])
+        self.browser.switch_to.active_element.send_keys(Keys.ENTER)
+        self.assertEqual(prefixes(), ["large:*", "<b>:*"])
+        self.assertEqual(self.browser.get_log("browser"), [])
+
     def test_it_fits_a_phone(self):
-        self.start("--pool", "pages", "prefix", "page:", "policy", "allkeys-s3fifo", "min", "10mb", "max", "100mb")
+        pool = ("--pool", "pages", "prefix", "page:", "policy", "allkeys-s3fifo", "min", "10mb", "max", "100mb")
+        fill_cache(self.start("--maxmemory", "1gb", *pool).port)
         self.browser.execute_cdp_cmd("Emulation.setDeviceMetricsOverride",
                                      {"width": 360, "height": 740, "deviceScaleFactor": 1, "mobile": True})
         self.addCleanup(self.browser.execute_cdp_cmd, "Emulation.clearDeviceMetricsOverride", {})
         self.open()
-        self.wait_text("#state", "Healthy")
+        self.wait_text("#curve", "you are here")
         self.assertLessEqual(self.browser.execute_script("return document.documentElement.scrollWidth"), 360)
 
     def test_a_user_logs_in_and_other_pages_read_nothing(self):
@@ -184,6 +212,19 @@ class ClusterNode(PageTest):
         self.wait_text("#moves", "from")
         cluster.nodes[1].kill()
         self.wait_text("#notices", "no leader")
+
+    def test_the_cache_is_that_of_all_nodes(self):
+        self.port = free_port()
+        cluster = StandaloneCluster(SERVER, threads=(1,))
+        self.addCleanup(cluster.stop)
+        cluster.nodes[0].options += ["--http-port", str(self.port)]
+        cluster.start_placed()
+        fill_cache(cluster.nodes[1].standalone_port)
+        self.open()
+        self.wait_text("#workload-title", "on 3 nodes")
+        self.assertIn("1,500", self.text("#totals"))
+        cluster.nodes[2].kill()
+        self.wait_text("#workload-title", "on 2 of 3 nodes")
 
     def test_the_demo_shows_two_carts_and_then_one(self):
         demo = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "utils", "demo", "cart")
