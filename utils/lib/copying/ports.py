@@ -37,7 +37,7 @@ def with_all_keys(place: Place) -> Place:
     for address in primaries.addresses if primaries.is_cluster else []:
         with closing(Link(address, place.login)) as link:
             if _hides_keys(link):
-                return _standalone_of(place, f"{address} has keys in databases that only its standalone port shows")
+                return standalone_of(place, f"{address} has keys in databases that only its standalone port shows")
     return place
 
 
@@ -46,7 +46,7 @@ def with_database(place: Place, db: int) -> Place:
     if _has_database(place, db):
         return place
     lack = str(LacksDatabase(db))
-    if place.find().is_cluster and _has_database(wider := _standalone_of(place, lack), db):
+    if place.find().is_cluster and _has_database(wider := standalone_of(place, lack), db):
         return wider
     raise Refusal(lack)
 
@@ -81,7 +81,7 @@ def _hides_keys(link: Link) -> bool:
     return last not in count_keys(link) and not _has_database(Place([link.address], link.login), last)
 
 
-def _standalone_of(place: Place, need: str) -> Place:
+def standalone_of(place: Place, need: str) -> Place:
     """`need`: why, for the refusal."""
     directive = "standalone-tls-port" if place.login.tls else "standalone-port"
     found, why = [], f"no node has a {directive}"

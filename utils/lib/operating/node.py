@@ -68,8 +68,8 @@ class SingleServer(Failure):
         self.server = server
 
 
-def first_that_answers(addresses: list[Address], login: Login) -> Node:
-    """Raises a Failure unless it is a node of a Torc cluster, at either port."""
+def first_that_answers(addresses: list[Address], login: Login, keeps_standalone_port: bool = False) -> Node:
+    """Raises a Failure unless it is a node of a Torc cluster, at either port. As a rule it returns the node's `port`."""
     failures = []
     for address in addresses:
         node = Node(address, login)
@@ -81,7 +81,7 @@ def first_that_answers(addresses: list[Address], login: Login) -> Node:
         if "torc_version" not in info:
             raise Failure(f"{address} is not a Torc server")
         if is_standalone_port(info):
-            return Node(nodes_of(Place([address], login)).known[0], login)
+            return node if keeps_standalone_port else Node(nodes_of(Place([address], login)).known[0], login)
         if info.get("cluster_enabled") != "1":
             raise SingleServer(node)
         return node
@@ -95,6 +95,12 @@ def polls(timeout_s: float) -> Iterator[None]:
     while time.monotonic() < end:
         time.sleep(POLL_S)
         yield
+
+
+def print_table(rows: list[list[str]]) -> None:
+    widths = [max(len(row[column]) for row in rows if column < len(row)) for column in range(len(rows[0]))]
+    for row in rows:
+        print("  ".join(cell.ljust(width) for cell, width in zip(row, widths)).rstrip())
 
 
 def _as_dict(items: list[Reply]) -> dict[str, Any]:

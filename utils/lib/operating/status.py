@@ -9,7 +9,7 @@ import re
 from concurrent.futures import ThreadPoolExecutor
 
 from copying.link import Address, Login, ReplyError
-from operating.node import EXIT_STATUS, Listed, Node, SingleServer, first_that_answers
+from operating.node import EXIT_STATUS, Listed, Node, SingleServer, first_that_answers, print_table
 
 HEADINGS = ["node", "address", "state", "slots", "keys", "memory", "may stop"]
 ASKED_AT_ONCE = 32
@@ -32,7 +32,7 @@ def show(addresses: list[Address], login: Login) -> int:
     with ThreadPoolExecutor(ASKED_AT_ONCE) as pool:
         rows = list(pool.map(lambda member: _row(member, listed.get(member["id"]), login), health["nodes"]))
     if rows:
-        _print_table([HEADINGS, *sorted(rows, key=lambda row: row[1])])
+        print_table([HEADINGS, *sorted(rows, key=lambda row: row[1])])
     for finding in health["findings"]:
         print(f"\n{finding['state']}: {finding['cause']}.\n  {finding['remedy']}.")
     return EXIT_STATUS[health["state"]]
@@ -42,7 +42,7 @@ def _show_server(server: Node) -> int:
     info = server.fields("INFO")
     role = f"replica of {info['master_host']}:{info['master_port']}" if "master_host" in info else "primary"
     print(f"{server.address} is a single server.\n")
-    _print_table([["role", "replicas", "keys", "memory"], [role, info["connected_slaves"], *_keys_and_memory(info)]])
+    print_table([["role", "replicas", "keys", "memory"], [role, info["connected_slaves"], *_keys_and_memory(info)]])
     found = [(state, cause) for field, value, state, cause in TROUBLES if info.get(field) == value]
     for state, cause in found:
         print(f"\n{state}: {cause}.\n  Its log has the details.")
@@ -66,9 +66,3 @@ def _keys_and_memory(info: dict[str, str]) -> list[str]:
     keys = sum(int(text.partition(",")[0].removeprefix("keys=")) for text in databases)
     limit = f" of {info['maxmemory_human']}" if info["maxmemory"] != "0" else ""
     return [f"{keys:,}", info["used_memory_human"] + limit]
-
-
-def _print_table(rows: list[list[str]]) -> None:
-    widths = [max(len(row[column]) for row in rows if column < len(row)) for column in range(len(rows[0]))]
-    for row in rows:
-        print("  ".join(cell.ljust(width) for cell, width in zip(row, widths)).rstrip())
