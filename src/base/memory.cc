@@ -51,10 +51,10 @@ extern "C" void __sanitizer_free_hook(const volatile void* p) {
 
 #ifndef TORC_LIBC_MALLOC
 // Read by jemalloc before main. Freed pages go back soon: what a growing table leaves behind is
-// returned while it grows. Huge pages: see AllowHugePages.
+// returned while it grows, and what eviction frees does not pile up. Huge pages: see AllowHugePages.
 extern "C" const char* malloc_conf;
 const char* malloc_conf =
-    "max_background_threads:1,dirty_decay_ms:500,muzzy_decay_ms:0,thp:always,"
+    "max_background_threads:1,dirty_decay_ms:100,muzzy_decay_ms:0,thp:always,"
     "metadata_thp:disabled";
 
 // Before the allocator's first page, which is before any constructor.

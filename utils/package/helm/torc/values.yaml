@@ -27,7 +27,7 @@ existingSecret: ""
 
 # A share of the memory limit, or a size such as 1500mb. The server needs a third more than this, and 20 MB.
 maxmemory: 60%
-# null: allkeys-lru in a cache, else noeviction.
+# null: allkeys-s3fifo in a cache, else noeviction.
 maxmemoryPolicy: null
 # Further directives, for example {cluster-replace-after: 300, user: ["a on >x ~* +@all", "b on >y ~* +@read"]}.
 # They are stored in a ConfigMap: put passwords into the Secret.

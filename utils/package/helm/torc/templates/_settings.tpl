@@ -18,7 +18,7 @@ volume: {{ ternary .Values.volume.enabled (not $cache) (kindIs "bool" .Values.vo
 budget: {{ ternary .Values.disruptionBudget (not $single) (kindIs "bool" .Values.disruptionBudget) }}
 {{- /* helm upgrade --reuse-values may bring values without it. */}}
 scaledBy: {{ .Values.autoscaling.by | default "cpu" }}
-policy: {{ .Values.maxmemoryPolicy | default (ternary "allkeys-lru" "noeviction" $cache) }}
+policy: {{ .Values.maxmemoryPolicy | default (ternary "allkeys-s3fifo" "noeviction" $cache) }}
 {{- /* Prometheus' job: alerts and dashboard expect one for each cluster. */}}
 job: torc/{{ .Release.Namespace }}/{{ include "torc.name" . }}
 {{- end }}
