@@ -70,6 +70,11 @@ def pooled(column: Column, key: str) -> None:
     run(column, "POOL DEL probed", key)
 
 
+def listed_by_prefix(column: Column, key: str) -> None:
+    rows = run(column, "SET $a v; POOL PREFIXES", key)
+    fail_unless(sum(row[5] for row in rows) > 0, "no prefix has a key")
+
+
 Probe = Union[str, Callable[[Column, str], None]]
 INDEX = "FT.CREATE $i PREFIX 1 $a SCHEMA f NUMERIC"
 SET = "return redis.call('SET', KEYS[#KEYS], 1)"
@@ -112,6 +117,7 @@ PROBES: dict[str, list[Probe]] = {
     "`DELMATCH`": ["SET $a v; DELMATCH $a"],
     "`DELMATCH` in `MULTI` or a script": ["MULTI; DELMATCH $a; EXEC", "EVAL \"return redis.call('DELMATCH', KEYS[1])\" 1 $a"],
     "pools": [pooled],
+    "`POOL PREFIXES`": [listed_by_prefix],
     "`CHANGES`": ["CHANGES $"],
     "`CLUSTER`": ["CLUSTER INFO"],
     "snapshots by `SYNC` (`redis-cli --rdb`)": [snapshot],
