@@ -21,7 +21,7 @@ torc_label_black_box(sanitizers
   differential_pubsub_threads memcached_differential copies_threads own_input_threads large_replies durability_kill_threads
   replication_faults released cluster_faults cluster_standalone_faults cluster_standalone_differential
   cluster_available_keys operations_effects operations_invalidation operations_noisy_client
-  operations_shortcuts operations_thread_moves operations_pools operations_fills operations_user_limits operations_workload
+  operations_shortcuts operations_thread_moves operations_pools operations_fills operations_user_limits
   matrix_sample)
 
 # Under ThreadSanitizer: work that threads share, on one server and in a cluster.

@@ -201,13 +201,14 @@ def compare_cluster(binary: str) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--ours", required=True, type=os.path.abspath)
+    parser.add_argument("--ours", required=True)
     parser.add_argument("--peer", default="valkey-server")
     parser.add_argument("--traces")
     parser.add_argument("--loads", nargs="+", choices=[*TRACES, *TTL_LOADS], default=[*TTL_LOADS, *TRACES])
     parser.add_argument("--only-ours", action="store_true")
     parser.add_argument("--cluster", action="store_true")
     options = parser.parse_args()
+    options.ours = os.path.abspath(options.ours)
     if options.cluster:
         return compare_cluster(options.ours)
     if options.traces is None:

@@ -78,9 +78,10 @@ def _clients(node: Node) -> list[Figures]:
     """The busiest first, without the one that asks."""
     clients = []
     for line in node.ask("CLIENT", "LIST").splitlines():
-        fields = {name: value for name, _, value in (shown(word).partition("=") for word in line.split())}
+        fields: Figures = {name: value for name, _, value in (shown(word).partition("=") for word in line.split())}
         if fields["cmd"] != "client|list":
-            clients.append({**fields, **{name: int(fields.get(name, 0)) for name in ("tot-cmds", "tot-net-in", "tot-net-out")}})
+            fields.update({name: int(fields.get(name, 0)) for name in ("tot-cmds", "tot-net-in", "tot-net-out")})
+            clients.append(fields)
     return sorted(clients, key=lambda client: client["tot-cmds"], reverse=True)
 
 
