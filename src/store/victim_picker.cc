@@ -207,11 +207,11 @@ double VictimPicker::MeanBytes(const VictimScope& scope) const {
 }
 
 Victim VictimPicker::GiveUp(const Victim& victim, double mean_bytes) {
-  constexpr double kSamplesTimesMax = 8;
   if (!S3Fifo::Established(victim.key.entry->clock()))
     keyspace_->pools().s3_fifo().Remember(victim.hash);
   const auto bytes = static_cast<double>(keyspace_->usage().EntryBytes(*victim.key.entry));
-  samples_times_ = std::clamp(bytes / mean_bytes, 1.0, kSamplesTimesMax);
+  const double times_mean = std::max(bytes / mean_bytes, 1.0);
+  samples_times_ = times_mean * times_mean;
   return victim;
 }
 

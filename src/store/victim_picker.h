@@ -90,7 +90,7 @@ class VictimPicker {
   Keyspace* keyspace_;
   const int64_t* samples_;
   // Where sizes differ, the best victims are few and large, and it takes more samples to find them. Their
-  // number follows the last victim's size, so the work stays in proportion to the bytes that are written.
+  // number grows with the last victim's size, up to kSamplesMax: a large write costs more anyway.
   double samples_times_ = 1;
   std::vector<std::unique_ptr<Candidates>> candidates_;
   std::vector<UnixMs> inherited_at_;  // by partition
