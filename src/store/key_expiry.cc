@@ -19,6 +19,7 @@ bool HasDeadlines(const Database& database) {
 
 [[gnu::noinline]] FoundEntry KeyExpiry::FindDue(DbIndex db, const KeyRef& key, UnixMs now) {
   const FoundEntry found = keyspace_->Peek(db, key);
+  if (!found) return {};
   if (found.entry->ExpiredAt(now)) {
     if (!expiry_suspended_ && !keyspace_->locks_.IsLocked(key.hash)) {
       keyspace_->pools_.NoteExpiring(db, key.partition, *found.entry);

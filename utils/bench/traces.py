@@ -132,15 +132,14 @@ def replay(load: Load, binary: str, policy: str, limit_mb: float) -> Run:
         return Run(outcome, sum(resident) / len(resident), [(float(ratio), float(error)) for _, ratio, error in curve])
 
 
-def at_resident(load: Load, binary: str, policy: str, wanted_mb: float, share: list[float]) -> Run:
-    """Looks for the limit that gives this resident memory, or up to 4 % more. `share`: limit ÷ memory, as first guessed."""
-    limit_mb, runs = wanted_mb * share[0], []
+def at_resident(load: Load, binary: str, policy: str, wanted_mb: float) -> Run:
+    """Looks for the limit that gives this resident memory, or up to 4 % more."""
+    limit_mb, runs = wanted_mb - (3 if policy == "memcached" else 13), []
     for _ in range(3):
         runs.append(run := replay(load, binary, policy, limit_mb))
         if 0.99 <= run.resident_mb / wanted_mb <= 1.04 or (limit_mb <= 2 and run.resident_mb > wanted_mb):
             break
         limit_mb = max(limit_mb + 1.015 * wanted_mb - run.resident_mb, 2)
-    share[0] = min(limit_mb / wanted_mb * 1.1, 1)
     return min(runs, key=lambda run: (run.resident_mb < 0.99 * wanted_mb, abs(run.resident_mb - wanted_mb)))
 
 
@@ -157,10 +156,10 @@ def compare(options: argparse.Namespace, name: str) -> tuple[list[str], str, lis
     curve = ours[0].curve
     predicted = (f"{100 * curve[point][0]:.1f} ± {100 * curve[point][1]:.1f} / {100 * real.outcome.hit_ratio:.1f}"
                  for point, real in ((1, half), (3, ours[1]), (4, ours[2])))
-    peers = {} if options.only_ours else {policy: [0.6] for policy in ("allkeys-lfu", "allkeys-lru", "memcached")}
+    peers = () if options.only_ours else ("allkeys-lfu", "allkeys-lru", "memcached")
     rows, ratios = [], []
     for times, run in zip((1, 2, 4), ours):
-        others = [at_resident(load, options.peer, policy, run.resident_mb, share) for policy, share in peers.items()]
+        others = [at_resident(load, options.peer, policy, run.resident_mb) for policy in peers]
         cells = [name, str(base_mb * times), *map(cell, (run, *others))]
         # memcached takes a megabyte for each size class in use, whatever its limit.
         if rivals := [other for other in others if other.resident_mb <= 1.15 * run.resident_mb]:
