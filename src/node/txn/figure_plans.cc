@@ -164,10 +164,12 @@ void PlanWorkload(Stage& stage) {
   std::optional<WorkloadReport> sum;
   for (const std::string& answer : stage.answers()) {
     if (answer.empty()) continue;
-    std::optional<WorkloadReport> report = ParseWorkloadReport(answer);
-    if (!report)
+    if (answer == kNotRunForNodes)
       return stage.Reply(EncodedError(
           "ERR Another node has a release that lacks this command: ask each node on its port"));
+    if (IsError(answer)) return stage.Reply(answer);
+    std::optional<WorkloadReport> report = ParseWorkloadReport(answer);
+    if (!report) return stage.Reply(EncodedError("ERR Another node's report cannot be read"));
     if (sum) {
       sum->Add(*report);
     } else {

@@ -36,9 +36,7 @@ std::string RunNodeCommand(const ShardState& state, const Step& step) {
     return command->full_name == "pool|tally" ||
            (NodePlanOf(*command) != nullptr && !ListensToNodes(*command));
   };
-  if (command == nullptr || !is_allowed()) {
-    return "-ERR another node has asked for a command that this one does not run for it\r\n";
-  }
+  if (command == nullptr || !is_allowed()) return std::string(kNotRunForNodes);
   // It stands in for the client, whose rights were checked where it is connected.
   Session proxy;
   proxy.id = ClientId(step.client);

@@ -173,6 +173,9 @@ void PlanHotkeysChange(Stage& stage);
 void PlanHotkeysGet(Stage& stage);
 void PlanUsage(Stage& stage);
 void PlanWorkload(Stage& stage);
+// A node's answer to a command that has no such plan there. Earlier releases send the same text.
+inline constexpr std::string_view kNotRunForNodes =
+    "-ERR another node has asked for a command that this one does not run for it\r\n";
 // Its plan only prepares the nodes: the command itself runs on the connection.
 inline bool ListensToNodes(const Command& command) {
   return command.full_name == "monitor" || command.full_name == "client|tracking";
