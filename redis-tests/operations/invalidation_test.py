@@ -129,16 +129,21 @@ class Invalidation(LinkedCase):
 
     def test_it_goes_on_through_a_failover_and_tells_how_far_it_came_without_a_quorum(self):
         first, second, _ = self.start_cluster()
-        count = 3 * MANY
-        write(first, "page:", count)
         write(first, "stays:", 100)
-        first.send(("DELMATCH", "page:*"))
-        self.until(lambda: second.call("DBSIZE") < count)
-        self.cluster.nodes[2].kill()
-        if select.select([first.socket], [], [], 0)[0]:
-            print("it had ended before the kill")
-        self.assertEqual(first.read(), count)
-        self.assertEqual(second.call("DBSIZE"), 100)
+
+        def goes_on_after_a_kill(count):
+            write(first, "page:", count)
+            first.send(("DELMATCH", "page:*"))
+            self.until(lambda: second.call("DBSIZE") < count)
+            self.cluster.nodes[2].kill()
+            had_ended = select.select([first.socket], [], [], 0)[0]
+            self.assertEqual(first.read(), count)
+            self.assertEqual(second.call("DBSIZE"), 100)
+            if had_ended:
+                self.cluster.nodes[2].start()
+                self.cluster.wait_placed()
+            return not had_ended
+        self.assertTrue(any(goes_on_after_a_kill(times * MANY) for times in (3, 10, 30)))
         self.cluster.nodes[1].kill()
         with self.assertRaisesRegex(ReplyError, "^(CLUSTERDOWN|TRYAGAIN) DELMATCH has removed 0 keys, and its next step failed"):
             first.call("DELMATCH", "stays:*")
