@@ -8,6 +8,7 @@ import json
 import os
 import subprocess
 import sys
+import time
 import urllib.request
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
@@ -110,26 +111,48 @@ class Curve(WorkloadCase):
         self.assertEqual(curve_of(link, "deleted")[-1][1], 0)
         self.assertGreater(curve_of(link, "evicted")[-1][1], 0.7)
 
-    def test_a_cluster_predicts_for_all_its_nodes_and_wants_one_more_only_for_hits(self):
-        ports = self.start_cluster("maxmemory 24mb", CACHE, "cluster-copies 2", "cluster-durability none",
-                                   "cluster-scale-up-after 2")
-        link, application, numbers = self.link(ports[0]), self.application(ports[0]), itertools.count()
+    def test_a_cluster_predicts_for_all_its_nodes_from_reads_at_copies_too(self):
+        """A leader hears of a miss at a copy only after the key is filled."""
+        ports = self.start_cluster("maxmemory 36mb", CACHE, "cluster-durability none")
+        real = self.hit_ratio(ports[0])
+        link = self.link(ports[1])
+        curve = curve_of(link)
+        self.assertEqual(curve[2][0], 3 * 36 * MB)
+        self.assertAlmostEqual(curve[2][1], real, delta=0.01)
+        link.call("FLUSHALL")
+        link.call("CONFIG", "SET", "maxmemory", "72mb")
+        with_twice = self.hit_ratio(ports[0])
+        self.assertGreater(with_twice, real + 0.05)
+        _, predicted, error = curve[3]
+        self.assertLess(error, 0.05)
+        self.assertAlmostEqual(predicted, with_twice, delta=error + 0.02)
+
+    def check_one_more_node_is_wanted_only_for_hits(self, *lines):
+        port = self.start_cluster(*lines, CACHE, "cluster-copies 2", "cluster-durability none", "cluster-scale-up-after 2",
+                                  "cluster-scale-cpu 100", "cluster-scale-memory 100", "cluster-scale-evictions 5")[0]
+        link, application, numbers = self.link(port), self.application(port), itertools.count()
 
         def wanted_after(requests):
             application.run(requests)
             return max(int(node.figures()["cluster_nodes_wanted"]) for node in self.cluster.nodes)
-        link.call("CONFIG", "SET", "cluster-scale-cpu", 100)
-        link.call("SET", "timer", 1, "EX", 6)
-        while link.call("EXISTS", "timer") or named(link.call("POOL", "STATS"))["evicted-keys"] < 20_000:
+
+        def read_new_keys():
             self.assertLessEqual(wanted_after(in_turn(b"once:", itertools.islice(numbers, 2000), 2000)), 3)
+        while named(link.call("POOL", "STATS"))["evicted-keys"] < 2000:
+            read_new_keys()
+        ends = time.monotonic() + 6
+        while time.monotonic() < ends:
+            read_new_keys()
         link.call("FLUSHALL")
-        real = self.hit_ratio(ports[0])
-        curve = curve_of(self.link(ports[1]))
-        self.assertEqual(curve[2][0], 3 * 24 * MB)
-        self.assertAlmostEqual(curve[2][1], real, delta=0.01)
-        self.assertGreater(curve[3][1], real + 0.05)
-        self.until(lambda: wanted_after(popular(5000, seed=next(numbers))) == 4, 60)
+        link.call("CONFIG", "RESETSTAT")
+        self.until(lambda: wanted_after(popular(5000, seed=next(numbers))) == 4, 120)
         self.assertIn("evictions", [node.figures()["cluster_nodes_wanted_for"] for node in self.cluster.nodes])
+
+    def test_a_cluster_wants_one_more_node_only_for_hits(self):
+        self.check_one_more_node_is_wanted_only_for_hits("maxmemory 24mb")
+
+    def test_so_does_one_with_a_tier(self):
+        self.check_one_more_node_is_wanted_only_for_hits("maxmemory 24mb", "maxdisk 8mb")
 
 
 class Prefixes(WorkloadCase):

@@ -24,33 +24,29 @@ std::vector<KeyEvent> ChangeRecord::ToldEvents(std::vector<std::string_view>* pa
 
 [[gnu::flatten]] Entry* CommandContext::Read(const KeyRef& key, Touch touch) {
   Keyspace& owner = Owner(key);
-  const Keyspace::Found found = owner.Find(session.db, key, now);
-  if (owner.pools().active()) [[unlikely]]
-    return ReadInPool(key, found.entry, touch);
-  if (!found) {
+  const DbIndex db = session.db;
+  Entry* const entry = owner.Find(db, key, now).entry;
+  if (entry == nullptr) {
     CountMiss(owner, key);
     return nullptr;
   }
+  AccessClock* clock = &owner.access_clock();
+  if (owner.pools().active()) [[unlikely]] {
+    KeyspacePools::Pool& pool = owner.pools().Of(db, key.text);
+    ++pool.stats.hits;
+    clock = pool.clock;
+  }
   ++owner.stats().hits;
-  if (Touches(touch)) owner.access_clock().Touch(found.entry);
-  owner.pools().workload().NoteHit(session.db, key, *found.entry);
-  return found.entry;
+  if (Touches(touch)) clock->Touch(entry);
+  owner.pools().workload().NoteHit(db, key, *entry);
+  return entry;
 }
 
-[[gnu::noinline, gnu::flatten]] Entry* CommandContext::ReadInPool(const KeyRef& key, Entry* entry,
-                                                                  Touch touch) {
-  Keyspace& owner = Owner(key);
-  KeyspacePools::Pool& pool = owner.pools().Of(session.db, key.text);
-  if (entry == nullptr) {
-    ++pool.stats.misses;
-    CountMiss(owner, key);
-    return nullptr;
-  }
-  ++pool.stats.hits;
-  ++owner.stats().hits;
-  if (Touches(touch)) pool.clock->Touch(entry);
-  owner.pools().workload().NoteHit(session.db, key, *entry);
-  return entry;
+[[gnu::noinline, gnu::flatten]] void CommandContext::CountMiss(Keyspace& owner, const KeyRef& key) {
+  if (owner.pools().active()) ++owner.pools().Of(session.db, key.text).stats.misses;
+  ++owner.stats().misses;
+  owner.pools().workload().NoteMiss(session.db, key);
+  if (services.feed->wants_events()) Notify(session.db, EventClass::kKeyMiss, "keymiss", key.text);
 }
 
 [[gnu::flatten]] Keyspace::Found CommandContext::Write(const KeyRef& key) {

@@ -204,14 +204,7 @@ class CommandContext {
   bool Touches(Touch touch) const {
     return touch == Touch::kAlways || (touch == Touch::kYes && !session.no_touch);
   }
-  void CountMiss(Keyspace& owner, const KeyRef& key) {
-    ++owner.stats().misses;
-    owner.pools().workload().NoteMiss(session.db, key);
-    if (services.feed->wants_events())
-      Notify(session.db, EventClass::kKeyMiss, "keymiss", key.text);
-  }
-  // The rest of Read while there are pools.
-  Entry* ReadInPool(const KeyRef& key, Entry* entry, Touch touch);
+  void CountMiss(Keyspace& owner, const KeyRef& key);
   void AddEvent(DbIndex db, EventClass event_class, std::string_view event, std::string_view key);
 
   ChangeRecord* changes_;

@@ -37,11 +37,9 @@ void AddStatsOf(const Reply& stats, const std::string& family, const std::string
     AddReplyGauge(family + "predicted_hit_ratio_error", of_point, points[scale].elements.at(2),
                   out);
   }
-  for (const std::string_view cause : kMissCauseNames) {
-    std::string name = "misses-" + std::string(cause);
-    std::ranges::replace(name, '_', '-');
-    AddReplyGauge(family + "recent_misses", labels + Label("cause", cause), MemberOf(stats, name),
-                  out);
+  for (size_t cause = 0; cause < kMissCauseNames.size(); ++cause) {
+    AddReplyGauge(family + "recent_misses", labels + Label("cause", kMissCauseNames[cause]),
+                  MemberOf(stats, kMissCauseFields[cause]), out);
   }
 }
 

@@ -170,8 +170,7 @@ void KeySampler::Evict(const SampledKey& key, uint64_t hash) {
   const KeyRef ref{key.entry->key(), hash, key.partition};
   keyspace_->BeforeWrite(key.db, key.partition, key.entry);
   EmitEvicted(key.db, ref.text);
-  keyspace_->pools_.workload().NoteEvicting(ref);
-  keyspace_->Remove(key.db, ref, {slot, key.entry});
+  keyspace_->Remove(key.db, ref, {slot, key.entry}, Removal::kEviction);
 }
 
 const Entry* KeySampler::RandomKey(DbIndex db, UnixMs now) {

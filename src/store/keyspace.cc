@@ -173,17 +173,17 @@ void Keyspace::Adopt(DbIndex db, const KeyRef& key, Entry* entry) {
     table.observer->OnWritten(*entry);
 }
 
-void Keyspace::Remove(DbIndex db, const KeyRef& key, Found found) {
+void Keyspace::Remove(DbIndex db, const KeyRef& key, Found found, Removal why) {
   BeforeWrite(db, key.partition, found.entry);
   if (found.entry->boxed()) graveyard_.FreeValue(found.entry);
-  RemoveKeepingValue(db, key, found);
+  RemoveKeepingValue(db, key, found, why);
 }
 
-void Keyspace::RemoveKeepingValue(DbIndex db, const KeyRef& key, Found found) {
+void Keyspace::RemoveKeepingValue(DbIndex db, const KeyRef& key, Found found, Removal why) {
   BeforeWrite(db, key.partition, found.entry);
   Database& database = *Get(db);
   PartitionTable& table = database.tables[key.partition.value()];
-  pools_.workload().NoteRemoved(db, key, *found.entry);
+  pools_.workload().NoteRemoved(db, key, *found.entry, why);
   usage_.CountOut(database, table, *found.entry);
   Entry::Delete(table.Erase(SlotNow(table, key, found), key.hash));
 }

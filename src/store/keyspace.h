@@ -76,7 +76,7 @@ class Keyspace {
   // freed.
   Entry* Reshape(DbIndex db, const KeyRef& key, Found found, const Entry::Shape& shape);
   // Removes and frees the entry. `found.slot` is invalid afterwards.
-  void Remove(DbIndex db, const KeyRef& key, Found found);
+  void Remove(DbIndex db, const KeyRef& key, Found found, Removal why = Removal::kOther);
   // Sets the running request whose memory a value may keep, or null if there is none. Returns the
   // previous one.
   RequestBlock* OfferRequest(RequestBlock* request) { return std::exchange(request_, request); }
@@ -84,7 +84,8 @@ class Keyspace {
   // Inserts an entry made elsewhere, with its value, and takes ownership. The key must be absent.
   void Adopt(DbIndex db, const KeyRef& key, Entry* entry);
   // Removes the entry without freeing its boxed value, which the caller has taken over.
-  void RemoveKeepingValue(DbIndex db, const KeyRef& key, Found found);
+  void RemoveKeepingValue(DbIndex db, const KeyRef& key, Found found,
+                          Removal why = Removal::kOther);
   // Sets, changes or (kNoExpiry) removes the deadline. Returns the entry, which may have moved.
   Entry* SetExpiry(DbIndex db, const KeyRef& key, Found found, int64_t expiry_ms);
 

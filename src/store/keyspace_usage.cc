@@ -102,8 +102,7 @@ void KeyspaceUsage::CountWritten() {
 }
 
 size_t KeyspaceUsage::EntryBytes(const Entry& entry) const {
-  return entry.allocated_bytes() + kSlotBytes +
-         (entry.boxed() ? keyspace_->ops(entry).outside_bytes(entry) : 0);
+  return InlineBytes(entry) + (entry.boxed() ? keyspace_->ops(entry).outside_bytes(entry) : 0);
 }
 
 size_t KeyspaceUsage::TableBytes() const {

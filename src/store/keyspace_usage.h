@@ -19,6 +19,8 @@ class KeyspaceUsage {
   size_t key_count() const;  // of all databases
   // Bytes of an entry with its value, as MEMORY USAGE counts them (the slot's share included).
   size_t EntryBytes(const Entry& entry) const;
+  // The same without a boxed value.
+  static size_t InlineBytes(const Entry& entry) { return entry.allocated_bytes() + kSlotBytes; }
   // Bytes of tables (buckets and directories) over all databases, or of one.
   size_t TableBytes() const;
   size_t TableBytes(DbIndex db) const;

@@ -19,8 +19,8 @@ namespace torc::cluster {
 struct ScaleOptions {
   int64_t cpu_percent = 75;
   int64_t memory_percent = 80;
-  int64_t evictions_per_s =
-      100;  // per node, as ReportedLoad counts them; 0: evictions ask for no node
+  // Per node, as ReportedLoad counts them; 0: evictions ask for no node.
+  int64_t evictions_per_s = 100;
   int64_t up_after_s = 30;
   int64_t down_after_s = 300;
 };

@@ -68,11 +68,9 @@ void WritePoolStats(const WorkloadReport& report, const PoolReport& pool, ReplyW
   WriteNamedCount(reply, "evicted-keys", pool.evicted_keys);
   WriteNamedCount(reply, "hits", pool.curve.hits);
   WriteNamedCount(reply, "misses", pool.curve.misses());
-  for (size_t cause = 0; cause < kMissCauseNames.size(); ++cause) {
-    std::string name = "misses-" + std::string(kMissCauseNames[cause]);
-    std::ranges::replace(name, '_', '-');
-    WriteNamedCount(reply, name, pool.curve.MissesBy(static_cast<MissCause>(cause)));
-  }
+  for (size_t cause = 0; cause < kMissCauseFields.size(); ++cause)
+    WriteNamedCount(reply, kMissCauseFields[cause],
+                    pool.curve.MissesBy(static_cast<MissCause>(cause)));
   reply.Bulk("curve");
   WhyNoCurve(report, pool).empty() ? WriteCurve(pool, reply) : reply.Array(0);
 }

@@ -52,30 +52,35 @@ bool HoldsPartitions(const Services& services) {
          std::ranges::any_of(services.process->shards, has_keys);
 }
 
-PoolReport ReportOfPool(const Services& services, std::optional<PoolId> id, size_t limit_bytes) {
+PoolReport ReportOfLimit(const Services& services, size_t limit_bytes) {
   PoolReport pool;
   if (HoldsPartitions(services)) {
     pool.limit_bytes = static_cast<double>(limit_bytes);
     pool.unlimited_nodes = limit_bytes == 0 ? 1 : 0;
   }
-  for (const Services* shard : services.process->shards)
-    pool.curve.Add(shard->keyspace->pools().workload().reads().Tally(id));
   return pool;
+}
+
+double AvailableKeyCount(const Services& services) {
+  double count = 0;
+  for (uint32_t db = 0;
+       services.cluster != nullptr && db < DatabasesOfNode(*services.process->options); ++db)
+    count += static_cast<double>(CountAvailable(services.cluster, DbIndex(db)).keys);
+  return count;
 }
 
 PoolReport ReportOfAllKeys(const Services& services) {
   const MemoryBudget& budget = services.eviction->budget();
-  PoolReport all = ReportOfPool(services, std::nullopt, budget.limit_bytes());
+  PoolReport all = ReportOfLimit(services, budget.limit_bytes());
   all.policy = NameOf(services.eviction->options().policy);
   all.bytes = static_cast<double>(budget.used_bytes());
   for (const Services* shard : services.process->shards) {
     for (const DbIndex db : shard->keyspace->NonEmptyDatabases())
       all.keys += static_cast<double>(shard->keyspace->KeyCount(db));
     all.evicted_keys += static_cast<double>(shard->keyspace->stats().evicted_keys);
+    all.curve.Add(shard->keyspace->pools().workload().reads().Tally());
   }
-  for (uint32_t db = 0;
-       services.cluster != nullptr && db < DatabasesOfNode(*services.process->options); ++db)
-    all.keys += static_cast<double>(CountAvailable(services.cluster, DbIndex(db)).keys);
+  all.keys += AvailableKeyCount(services);
   return all;
 }
 
@@ -89,9 +94,7 @@ size_t SurveyedKeysOfShard(const Services& services) {
 SurveyedKeys SurveyAvailableKeys(const Services& services) {
   constexpr double kKeysMax = 2048;
   const auto db_count = static_cast<uint32_t>(DatabasesOfNode(*services.process->options));
-  double key_count = 0;
-  for (uint32_t db = 0; db < db_count; ++db)
-    key_count += static_cast<double>(CountAvailable(services.cluster, DbIndex(db)).keys);
+  const double key_count = AvailableKeyCount(services);
   TableSurvey survey(kKeysMax / std::max(key_count, kKeysMax), nullptr);
   for (uint32_t db = 0; key_count > 0 && db < db_count; ++db) {
     services.cluster->VisitAvailable(DbIndex(db), std::nullopt,
@@ -175,6 +178,13 @@ void WorkloadReport::Add(const WorkloadReport& other) {
   rows.insert(rows.end(), other.rows.begin(), other.rows.end());
 }
 
+std::vector<CurveTally> TalliesOfPools(const Services& services, size_t pool_count) {
+  std::vector<CurveTally> tallies(pool_count);
+  for (const Services* shard : services.process->shards)
+    shard->keyspace->pools().workload().reads().AddTalliesTo(tallies);
+  return tallies;
+}
+
 SurveyedKeys SurveyKeys(const Services& services) {
   SurveyedKeys keys = services.cluster == nullptr ? SurveyedKeys() : SurveyAvailableKeys(services);
   for (const Services* shard : services.process->shards)
@@ -197,11 +207,13 @@ WorkloadReport ReportWorkload(const Services& services, WithPrefixes with_prefix
       .covered_ms = static_cast<double>(services.keyspace->pools().workload().reads().covered_ms()),
       .all = ReportOfAllKeys(services)};
   const size_t limit_bytes = services.eviction->budget().limit_bytes();
+  const std::vector<CurveTally> tallies = TalliesOfPools(services, figures.size());
   for (PoolId id = 0; id < static_cast<PoolId>(figures.size()); ++id) {
     const PoolTable& table = *services.process->pools->table();
     const auto max_bytes = static_cast<size_t>(table.rules()[id].max.BytesOf(limit_bytes));
     PoolReport& pool = report.pools.emplace_back(
-        ReportOfPool(services, id, max_bytes != 0 ? max_bytes : limit_bytes));
+        ReportOfLimit(services, max_bytes != 0 ? max_bytes : limit_bytes));
+    pool.curve = tallies[id];
     pool.name = table.rules()[id].name;
     pool.policy = NameOf(table.PolicyOf(id, services.eviction->options().policy));
     pool.keys = static_cast<double>(figures[id].usage.keys);

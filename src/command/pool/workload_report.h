@@ -41,6 +41,8 @@ struct WorkloadReport {
 
 enum class WithPrefixes : bool { kNo, kYes };
 WorkloadReport ReportWorkload(const Services& services, WithPrefixes with_prefixes);
+// By PoolId.
+std::vector<CurveTally> TalliesOfPools(const Services& services, size_t pool_count);
 // Of the keys in memory that this process serves. Its rows are not folded.
 SurveyedKeys SurveyKeys(const Services& services);
 // Does a slice of the work of SurveyKeys. True once little is left.

@@ -13,8 +13,10 @@ namespace {
 
 void WritePools(InfoWriter& out, const Services& services) {
   const std::vector<PoolFigures> all = FiguresOfPools(services);
+  if (all.empty()) return;
   const PoolTable* const table = services.process->pools->table();
   const size_t limit_bytes = services.eviction->budget().limit_bytes();
+  const std::vector<CurveTally> tallies = TalliesOfPools(services, all.size());
   for (PoolId id = 0; id < static_cast<PoolId>(all.size()); ++id) {
     const PoolRule& rule = table->rules()[id];
     std::string line = "policy=";
@@ -28,9 +30,7 @@ void WritePools(InfoWriter& out, const Services& services) {
     add("max_memory", rule.max.BytesOf(limit_bytes));
     for (const PoolCounter& counter : kPoolCounters)
       add(counter.name, all[id].stats.*counter.field);
-    CurveTally recent;
-    for (const Services* shard : services.process->shards)
-      recent.Add(shard->keyspace->pools().workload().reads().Tally(id));
+    const CurveTally& recent = tallies[id];
     add("recent_hits", std::llround(recent.hits));
     add("recent_misses", std::llround(recent.misses()));
     for (size_t cause = 0; cause < kMissCauseNames.size(); ++cause) {

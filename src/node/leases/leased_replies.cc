@@ -74,7 +74,7 @@ bool LeasedReplies::Answer(Session& session, const Command& command, Argv argv) 
   ++services.stats->total_calls;
   ++services.stats->by_command[command.index].calls;
   ++services.keyspace->stats().hits;
-  services.keyspace->pools().workload().CountRead(session.db, argv[1], true);
+  services.keyspace->pools().workload().CountHit(session.db, argv[1]);
   return true;
 }
 

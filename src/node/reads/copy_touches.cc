@@ -17,7 +17,9 @@ constexpr size_t kTouchBatchBytes = size_t{32} << 10;
 struct TouchedKey {
   uint64_t hash;
   uint32_t db;
-  uint32_t partition;
+  uint16_t partition;
+  // 0 or 1. An earlier release takes it for the upper half of the partition, and so skips a miss.
+  uint16_t was_missed;
 };
 
 void ConfirmCopy(Keyspace& copies, DbIndex db, PartitionId partition, uint64_t hash) {
@@ -30,22 +32,25 @@ void TouchOwnKeys(const ShardState& state, const std::vector<TouchedKey>& keys) 
   constexpr size_t kTogether = 64;
   Keyspace& served = state.parts.shard->keyspace();
   const auto sought = [&](size_t i) {
-    return served.Seek(DbIndex(keys[i].db),
-                       {{}, keys[i].hash, PartitionId(static_cast<uint16_t>(keys[i].partition))});
+    return served.Seek(DbIndex(keys[i].db), {{}, keys[i].hash, PartitionId(keys[i].partition)});
   };
   for (size_t i = 0; i < keys.size(); ++i) {
     if (i % kTogether == 0)
       EntryTable::Prefetch(std::min(kTogether, keys.size() - i),
                            [&](size_t ahead) { return sought(i + ahead); });
     const DbIndex db(keys[i].db);
-    const PartitionId partition(static_cast<uint16_t>(keys[i].partition));
+    const PartitionId partition(keys[i].partition);
     if (!state.groups[partition.value()].leading) {
-      ConfirmCopy(state.copies(), db, partition, keys[i].hash);
+      if (keys[i].was_missed == 0) ConfirmCopy(state.copies(), db, partition, keys[i].hash);
       continue;
     }
     Entry* const entry = served.sampler().EntryOfHash(db, partition, keys[i].hash);
-    if (entry != nullptr) served.pools().ClockOf(db, entry->key()).Touch(entry);
-    served.pools().workload().NoteReadAtCopy(db, keys[i].hash, entry);
+    if (keys[i].was_missed != 0) {
+      served.pools().workload().NoteMissAtCopy(db, keys[i].hash, entry);
+    } else if (entry != nullptr) {
+      served.pools().ClockOf(db, entry->key()).Touch(entry);
+      served.pools().workload().NoteHitAtCopy(db, keys[i].hash, *entry);
+    }
   }
 }
 
@@ -55,10 +60,10 @@ void CopyTouches::Add(DbIndex db, const KeyRef& key, const Entry* entry, MonoUs 
   const AccessClock& clock = state_->parts.shard->keyspace().pools().ClockOf(db, key.text);
   const ClockKind kind = clock.kind();
   bool counts = key.hash < Workload::kSampledBelowMax;
-  if (entry != nullptr && kind == ClockKind::kLru) counts = entry->clock() != clock.Fresh();
+  if (entry != nullptr && kind == ClockKind::kLru) counts |= entry->clock() != clock.Fresh();
   if (entry != nullptr && (kind == ClockKind::kLfu || kind == ClockKind::kS3Fifo)) counts = true;
   const uint16_t leader = counts ? state_->PrimaryOf(key.partition) : ClusterMap::kNobody;
-  if (leader != ClusterMap::kNobody) AddFor(leader, db, key, now);
+  if (leader != ClusterMap::kNobody) AddFor(leader, db, key, entry == nullptr, now);
 }
 
 void CopyTouches::AddKept(MonoUs now) {
@@ -68,14 +73,17 @@ void CopyTouches::AddKept(MonoUs now) {
       return;
     for (const uint16_t node : map.replicas[kept.partition]) {
       if (!map.nodes[node].myself && !map.nodes[node].failed)
-        AddFor(node, DbIndex(kept.db), {{}, kept.hash, PartitionId(kept.partition)}, now);
+        AddFor(node, DbIndex(kept.db), {{}, kept.hash, PartitionId(kept.partition)},
+               /*was_missed=*/false, now);
     }
   }
 }
 
-void CopyTouches::AddFor(uint16_t node, DbIndex db, const KeyRef& key, MonoUs now) {
+void CopyTouches::AddFor(uint16_t node, DbIndex db, const KeyRef& key, bool was_missed,
+                         MonoUs now) {
   std::string& batch = batches_[state_->cluster_map.nodes[node].id];
-  const TouchedKey touched{key.hash, db.value(), key.partition.value()};
+  const TouchedKey touched{key.hash, db.value(), key.partition.value(),
+                           static_cast<uint16_t>(was_missed)};
   batch.append(reinterpret_cast<const char*>(&touched), sizeof(touched));
   due_ = std::min(due_, now + kWaitUs);
   if (batch.size() >= kTouchBatchBytes) Flush();

@@ -1,7 +1,8 @@
 #pragma once
 
 // CopyTouches: tells leaders which of their keys were read at this shard's copies, since it is the leader
-// that evicts; and tells copies which keys S3-FIFO has kept here, since they may lead next. A batch leaves when it is full, or kWaitUs after its first key. A lost one is not repeated.
+// that evicts; and tells copies which keys S3-FIFO has kept here, since they may lead next.
+// A batch leaves when it is full, or kWaitUs after its first key. A lost one is not repeated.
 
 #include <cstdint>
 #include <map>
@@ -27,7 +28,7 @@ class CopyTouches {
   void Flush();
 
  private:
-  void AddFor(uint16_t node, DbIndex db, const KeyRef& key, MonoUs now);
+  void AddFor(uint16_t node, DbIndex db, const KeyRef& key, bool was_missed, MonoUs now);
 
   ShardState* state_;
   std::map<uint64_t, std::string> batches_;  // by the node's id

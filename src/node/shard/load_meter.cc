@@ -63,17 +63,18 @@ void LoadMeter::Publish(MonoUs now) {
 
 uint64_t LoadMeter::AvoidableMisses() {
   Keyspace& keyspace = state_->parts.shard->keyspace();
-  // It has no curve, and evicts only when its disk is full.
-  if (keyspace.tier() != nullptr) return UINT64_MAX;
   RecentReads& reads = keyspace.pools().workload().reads();
   const size_t node_count = state_->cluster_map.nodes.size();
   if (std::exchange(node_count_, node_count) != node_count) reads.RestartCurves();
   const uint64_t read_count = keyspace.stats().hits + keyspace.stats().misses;
   const uint64_t last_reads =
       read_count - std::min(read_count, std::exchange(read_count_, read_count));
-  const CurveTally tally = reads.Tally(std::nullopt);
+  const CurveTally tally = reads.Tally();
   const CurvePoint twice = PointOf(tally, kPresentScale + 1);
-  const double gain = twice.hit_ratio - twice.error - PointOf(tally, kPresentScale).hit_ratio;
+  // A tier has no curve: all misses of evicted keys count.
+  const double gain = keyspace.tier() != nullptr
+                          ? tally.MissesBy(MissCause::kEvicted) / std::max(tally.reads, 1.0)
+                          : twice.hit_ratio - twice.error - PointOf(tally, kPresentScale).hit_ratio;
   return static_cast<uint64_t>(std::max(gain, 0.0) * static_cast<double>(last_reads));
 }
 

@@ -94,7 +94,7 @@ class KeyspacePools {
   uint64_t version() const { return version_; }
 
   PoolId IdOf(DbIndex db, std::string_view key) const { return index_->Find(db, key); }
-  Pool& Of(DbIndex db, std::string_view key) { return pools_[IdOf(db, key)]; }
+  Pool& Of(DbIndex db, std::string_view key) { return pools_[index_->Find(db, key)]; }
   std::span<Pool> all() { return pools_; }
   std::span<const Pool> all() const { return pools_; }
 

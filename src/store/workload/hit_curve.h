@@ -16,10 +16,20 @@ inline constexpr std::array<double, 6> kScales = {0.25, 0.5, 1, 2, 4, 8};
 inline constexpr size_t kScaleCount = kScales.size();
 inline constexpr size_t kPresentScale = 2;
 
+// A bit for each scale.
+using ScaleSet = uint8_t;
+inline constexpr ScaleSet kAllScales = (1U << kScaleCount) - 1;
+inline bool HasScale(ScaleSet scales, size_t scale) {
+  return (scales >> scale & 1) != 0;
+}
+
 // More memory cures only the last.
 enum class MissCause : uint8_t { kFirstUse, kExpired, kDeleted, kEvicted };
 inline constexpr std::array<std::string_view, 4> kMissCauseNames = {"first_use", "expired",
                                                                     "deleted", "evicted"};
+// The same as fields of POOL STATS.
+inline constexpr std::array<std::string_view, kMissCauseNames.size()> kMissCauseFields = {
+    "misses-first-use", "misses-expired", "misses-deleted", "misses-evicted"};
 
 // Those of several shards or nodes are added.
 struct CurveTally {

@@ -184,15 +184,33 @@ void KeySample::NoteHit(FollowedKey* key, const Entry& entry) {
   caches_.Fill(PlaceOf(*key), kAllScales & ~key->held, deadline, now());
 }
 
-void KeySample::NoteMiss(FollowedKey* key) {
+void KeySample::DropIfGone(FollowedKey* key) {
   caches_.DropExpired(key, now().time);
   if (key->held != 0 && cleared_at_ && event_ - key->used_at >= event_ - *cleared_at_)
     caches_.Drop(key, kAllScales, MissCause::kDeleted);
-  const MissCause cause = key->held >> (kScaleCount - 1) != 0 ? MissCause::kEvicted : key->absence;
-  reads_->CountSampled({key->pool, key->hash, 1 / share(), key->held, cause});
-  if (key->held == 0) key->uses = 0;
+}
+
+// `held`: the caches that had the key when it was missed.
+void KeySample::CountMiss(FollowedKey* key, ScaleSet held) {
+  const MissCause cause = HasScale(held, kScaleCount - 1) ? MissCause::kEvicted : key->absence;
+  reads_->CountSampled({key->pool, key->hash, 1 / share(), held, cause});
+  if (held == 0) key->uses = 0;
+  const ScaleSet proven = key->proven | (held & key->held);
   Use(key);
+  key->proven = proven;
+}
+
+void KeySample::NoteMiss(FollowedKey* key) {
+  DropIfGone(key);
+  CountMiss(key, key->held);
   key->awaits_fill = true;
+}
+
+void KeySample::NoteFilledMiss(DbIndex db, uint64_t hash) {
+  EndOpenWrite();
+  FollowedKey* const key = Find(db, hash);
+  if (key != nullptr && pools_version_ == keyspace_->pools().version())
+    CountMiss(key, key->held_before);
 }
 
 // --- Writes
@@ -202,7 +220,11 @@ void KeySample::NoteMiss(FollowedKey* key) {
   if (open_write_ && open_write_->hash != ref.hash) EndOpenWrite();
   FollowedKey* const key = FindOrAdd(db, ref.hash, ref.text);
   if (key == nullptr) return;
-  if (is_new) key->was_read = false;
+  if (is_new) {
+    DropIfGone(key);
+    key->held_before = key->held;
+    key->was_read = false;
+  }
   if (entry.boxed()) {
     open_write_ = OpenWrite{db, ref.partition, ref.hash};
   } else {

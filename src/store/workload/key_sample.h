@@ -36,6 +36,8 @@ class KeySample {
     key->was_read = true;
   }
   void NoteUnnamedMiss(DbIndex db, uint64_t hash);
+  // A miss that is reported only after the key has been written again.
+  void NoteFilledMiss(DbIndex db, uint64_t hash);
   void NoteWritten(DbIndex db, const KeyRef& ref, const Entry& entry, bool is_new) {
     FollowedKey* const key = entry.boxed() || is_new ? nullptr : Find(db, ref.hash);
     if (key == nullptr || !IsPlain(*key) || key->bytes != InlineBytes(entry))
@@ -81,7 +83,7 @@ class KeySample {
     return deadline == FollowedKey::kNever ? deadline : deadline - std::min(deadline, now().time);
   }
   static uint32_t InlineBytes(const Entry& entry) {
-    return static_cast<uint32_t>(entry.allocated_bytes() + KeyspaceUsage::kSlotBytes);
+    return static_cast<uint32_t>(KeyspaceUsage::InlineBytes(entry));
   }
   // Whether all caches have it, and go on having it.
   bool IsPlain(const FollowedKey& key) const {
@@ -119,6 +121,9 @@ class KeySample {
   void NoteOtherRead(DbIndex db, uint64_t hash, std::string_view text, const Entry* entry);
   void NoteHit(FollowedKey* key, const Entry& entry);
   void NoteMiss(FollowedKey* key);
+  // For a key that does not exist: takes it from the caches that would have lost it too.
+  void DropIfGone(FollowedKey* key);
+  void CountMiss(FollowedKey* key, ScaleSet held);
   void NoteOtherWrite(DbIndex db, const KeyRef& ref, const Entry& entry, bool is_new);
   void EndOpenWrite();
   void Write(FollowedKey* key, const Entry& entry, size_t bytes);

@@ -43,7 +43,8 @@ void RecentReads::CountSampled(const SampledRead& read) {
   if (read.cause) window.causes[static_cast<size_t>(*read.cause)] += read.weight;
   auto& gains = window.gains[read.hash % kGroupCount];
   for (size_t scale = 0; scale < kScaleCount; ++scale)
-    gains[scale] += read.weight * ((read.hit_scales >> scale & 1) - (read.cause ? 0 : 1));
+    gains[scale] +=
+        read.weight * ((HasScale(read.hit_scales, scale) ? 1 : 0) - (read.cause ? 0 : 1));
 }
 
 void RecentReads::CatchUp() {
@@ -100,9 +101,13 @@ CurveTally RecentReads::TallyOf(PoolId pool) const {
   return tally;
 }
 
-CurveTally RecentReads::Tally(std::optional<PoolId> pool) {
+void RecentReads::AddTalliesTo(std::span<CurveTally> by_pool) {
   CatchUp();
-  if (pool && keyspace_->pools().active()) return TallyOf(*pool);
+  for (PoolId id = 0; id < static_cast<PoolId>(by_pool.size()); ++id) by_pool[id].Add(TallyOf(id));
+}
+
+CurveTally RecentReads::Tally() {
+  CatchUp();
   CurveTally all;
   const size_t pool_count = std::max(curves_[0].pools.size(), curves_[1].pools.size());
   for (PoolId id = 0; id < static_cast<PoolId>(pool_count); ++id) all.Add(TallyOf(id));

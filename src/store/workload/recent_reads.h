@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -35,12 +36,13 @@ class RecentReads {
     PoolId pool;
     uint64_t hash;
     double weight;
-    uint8_t hit_scales;              // a bit for each simulated cache that had the key
+    ScaleSet hit_scales;             // the simulated caches that had the key
     std::optional<MissCause> cause;  // nothing: it was a real hit
   };
   void CountSampled(const SampledRead& read);
-  // Of one pool, or of all.
-  CurveTally Tally(std::optional<PoolId> pool);
+  CurveTally Tally();
+  // Adds each pool's tally to the element of its PoolId.
+  void AddTalliesTo(std::span<CurveTally> by_pool);
 
   // Returns whether a window of time has ended. The curves' window also ends once `key_count` keys were
   // read many times over: a busy cache is soon past its cold start.

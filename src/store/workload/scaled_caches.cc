@@ -8,10 +8,6 @@
 namespace torc {
 namespace {
 
-bool HasScale(ScaleSet scales, size_t scale) {
-  return (scales >> scale & 1) != 0;
-}
-
 ScaleSet OnlyScale(size_t scale) {
   return static_cast<ScaleSet>(1U << scale);
 }

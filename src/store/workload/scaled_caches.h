@@ -19,10 +19,6 @@
 
 namespace torc {
 
-// A bit for each scale.
-using ScaleSet = uint8_t;
-inline constexpr ScaleSet kAllScales = (1U << kScaleCount) - 1;
-
 // A key of the sample, whether or not it exists. Times are coarse, and count from the sample's start.
 struct FollowedKey {
   static constexpr uint32_t kNever = UINT32_MAX;
@@ -39,8 +35,9 @@ struct FollowedKey {
   uint16_t db = 0;
   PoolId pool = kDefaultPool;
   ScaleSet held = 0;
-  ScaleSet listed = 0;  // among the members, where it stays until a sample meets it
-  ScaleSet proven = 0;  // used since it came there
+  ScaleSet held_before = 0;  // just before it was last created
+  ScaleSet listed = 0;       // among the members, where it stays until a sample meets it
+  ScaleSet proven = 0;       // used since it came there
   uint8_t uses = 0;
   MissCause absence = MissCause::kFirstUse;  // why the largest cache lacks it, if it does
   bool was_read = false;                     // since it was last created

@@ -1,7 +1,5 @@
 #include "store/workload/workload.h"
 
-#include <utility>
-
 #include "store/keyspace.h"
 #include "store/workload/key_sample.h"
 #include "store/workload/key_survey.h"
@@ -65,16 +63,23 @@ KeySurvey& Workload::survey() {
   turn.reads_left = reads.DrawGap(turn.weight);
 }
 
-[[gnu::noinline, gnu::flatten]] void Workload::SampleRead(DbIndex db, uint64_t hash,
-                                                          std::string_view key,
+[[gnu::noinline, gnu::flatten]] void Workload::SampleRead(DbIndex db, const KeyRef& key,
                                                           const Entry* entry) {
-  if (db != kSystemDb) served_->sample().NoteRead(db, hash, key, entry);
+  if (db != kSystemDb) served_->sample().NoteRead(db, key.hash, key.text, entry);
 }
 
-void Workload::NoteReadAtCopy(DbIndex db, uint64_t hash, const Entry* entry) {
+[[gnu::noinline]] void Workload::SampleTurn(DbIndex db, const KeyRef& key, const Entry* entry) {
+  TakeTurn(db, key.text, entry != nullptr);
+  if (key.hash < sampled_below_) SampleRead(db, key, entry);
+}
+
+void Workload::NoteHitAtCopy(DbIndex db, uint64_t hash, const Entry& entry) {
+  if (hash < sampled_below_) sample().NoteRead(db, hash, entry.key(), &entry);
+}
+
+void Workload::NoteMissAtCopy(DbIndex db, uint64_t hash, const Entry* entry) {
   if (hash >= sampled_below_) return;
-  if (entry != nullptr) return sample().NoteRead(db, hash, entry->key(), entry);
-  sample().NoteUnnamedMiss(db, hash);
+  entry == nullptr ? sample().NoteUnnamedMiss(db, hash) : sample().NoteFilledMiss(db, hash);
 }
 
 [[gnu::noinline, gnu::flatten]] void Workload::SampleWrite(DbIndex db, const KeyRef& key,
@@ -89,8 +94,7 @@ void Workload::NoteReadAtCopy(DbIndex db, uint64_t hash, const Entry* entry) {
 
 [[gnu::noinline]] void Workload::SampleDeletion(DbIndex db, uint64_t hash, const Entry* entry) {
   const bool stays_in_larger_cache =
-      entry != nullptr && (std::exchange(is_evicting_, false) ||
-                           entry->ExpiredAt(keyspace_->now()) || keyspace_->tier() != nullptr);
+      entry != nullptr && (entry->ExpiredAt(keyspace_->now()) || keyspace_->tier() != nullptr);
   if (parts_ != nullptr && !stays_in_larger_cache) sample().NoteDeleted(db, hash);
 }
 

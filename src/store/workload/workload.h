@@ -19,6 +19,8 @@ class KeySample;
 class KeySurvey;
 class RecentReads;
 
+enum class Removal : bool { kOther, kEviction };
+
 // The memory that one keyspace has, or would have under another maxmemory.
 struct WorkloadRoom {
   EvictionPolicy policy = EvictionPolicy::kNoEviction;
@@ -50,22 +52,18 @@ class Workload {
   // --- Taps
 
   void NoteHit(DbIndex db, const KeyRef& key, const Entry& entry) {
-    CountRead(db, key.text, true);
-    if (key.hash < sampled_below_) [[unlikely]]
-      SampleRead(db, key.hash, key.text, &entry);
+    NoteRead(db, key, &entry, true);
   }
-  void NoteMiss(DbIndex db, const KeyRef& key) {
-    CountRead(db, key.text, false);
-    if (key.hash < sampled_below_) [[unlikely]]
-      SampleRead(db, key.hash, key.text, nullptr);
-  }
+  void NoteMiss(DbIndex db, const KeyRef& key) { NoteRead(db, key, nullptr, false); }
   // Only by prefix: the key is another node's.
-  void CountRead(DbIndex db, std::string_view key, bool is_hit) {
-    if (--turns_[is_hit].reads_left == 0) [[unlikely]]
-      TakeTurn(db, key, is_hit);
+  void CountHit(DbIndex db, std::string_view key) {
+    if (--turns_[1].reads_left == 0) [[unlikely]]
+      TakeTurn(db, key, true);
   }
-  // The key was read at another node's copy, which has counted it by prefix. Null: it does not exist.
-  void NoteReadAtCopy(DbIndex db, uint64_t hash, const Entry* entry);
+  // The key was read a moment ago at another node's copy, which has counted it by prefix. `entry` is what
+  // is here by now; null if nothing is.
+  void NoteHitAtCopy(DbIndex db, uint64_t hash, const Entry& entry);
+  void NoteMissAtCopy(DbIndex db, uint64_t hash, const Entry* entry);
   // The entry has its shape and deadline. A boxed value may be yet to come.
   void NoteWritten(DbIndex db, const KeyRef& key, const Entry& entry, bool is_new = false) {
     if (key.hash < sampled_below_) [[unlikely]]
@@ -81,12 +79,11 @@ class Workload {
     if (key.hash < sampled_below_) [[unlikely]]
       SampleDeletion(db, key.hash, nullptr);
   }
-  // The entry goes for any reason. Call NoteEvicting before, if that is the reason.
-  void NoteRemoved(DbIndex db, const KeyRef& key, const Entry& entry) {
-    if (key.hash < sampled_below_) [[unlikely]]
+  // The entry goes. One that is evicted would stay in a larger cache.
+  void NoteRemoved(DbIndex db, const KeyRef& key, const Entry& entry, Removal why) {
+    if (key.hash < sampled_below_ && why != Removal::kEviction) [[unlikely]]
       SampleDeletion(db, key.hash, &entry);
   }
-  void NoteEvicting(const KeyRef& key) { is_evicting_ = key.hash < sampled_below_; }
   // Any key may have been deleted.
   void NoteCleared();
 
@@ -111,15 +108,23 @@ class Workload {
     int64_t weight = 1;  // it stands for so many
   };
 
+  [[gnu::always_inline]] void NoteRead(DbIndex db, const KeyRef& key, const Entry* entry,
+                                       bool is_hit) {
+    if (--turns_[is_hit].reads_left == 0) [[unlikely]] {
+      SampleTurn(db, key, entry);
+    } else if (key.hash < sampled_below_) [[unlikely]] {
+      SampleRead(db, key, entry);
+    }
+  }
   void TakeTurn(DbIndex db, std::string_view key, bool is_hit);
-  void SampleRead(DbIndex db, uint64_t hash, std::string_view key, const Entry* entry);
+  void SampleRead(DbIndex db, const KeyRef& key, const Entry* entry);
+  void SampleTurn(DbIndex db, const KeyRef& key, const Entry* entry);
   void SampleWrite(DbIndex db, const KeyRef& key, const Entry& entry, bool is_new);
   void SampleChange(DbIndex db, const KeyRef& key, const Entry& entry);
   void SampleDeletion(DbIndex db, uint64_t hash, const Entry* entry);
 
   uint64_t sampled_below_ = 0;  // at least the KeySample's
   std::array<Turn, 2> turns_;   // of misses, of hits
-  bool is_evicting_ = false;
   Keyspace* keyspace_;
   Workload* served_ = this;
   std::unique_ptr<Parts> parts_;
