@@ -2,7 +2,7 @@
 """Hits at equal resident memory, beside Valkey and memcached, and how well POOL CURVE predicts them (TRACES.md).
 
 utils/bench/traces.py --ours SERVER --peer valkey-server --traces FOLDER [--loads NAME …] [--only-ours]
-utils/bench/traces.py --ours SERVER --cluster
+utils/bench/traces.py --ours SERVER --cluster [MEGABYTES_OF_A_NODE]
 
 FOLDER has the files that TRACES.md names.
 """
@@ -22,6 +22,8 @@ from collections.abc import Iterator
 from concurrent.futures import ProcessPoolExecutor
 from dataclasses import dataclass
 
+from cluster_footprint import resident_mb
+
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "redis-tests", "support"))
 from cluster_under_test import Client  # noqa: E402
 from free_ports import free_port  # noqa: E402
@@ -36,7 +38,7 @@ TRACES = {"web07": ">i", "web12": ">i", "orm-busy": ">i", "scarab-recs": ">q", "
 # By name: the TTLs that its keys have, in seconds.
 TTL_LOADS = {"ttl-3": (3,), "ttl-mixed": (2, 4, 3600)}
 TTL_READS_PER_S = 25_000
-NODE_MB = 48
+WARM_ROUNDS = 5
 SHIPPED_POLICY = "allkeys-s3fifo"
 
 
@@ -76,11 +78,6 @@ def load_of(name: str, folder: str) -> Load:
     if (form := TRACES[name]) is None:
         return Load([request(int(key), int(size)) for _, key, size in map(bytes.split, content.splitlines())])
     return Load([request(key) for key, in itertools.islice(struct.iter_unpack(form, content), REQUESTS_MAX)])
-
-
-def resident_mb(pid: int) -> float:
-    with open(f"/proc/{pid}/status", encoding="ascii") as file:
-        return int(re.findall(r"VmRSS:\s*(\d+)", file.read())[0]) / 1024
 
 
 @contextlib.contextmanager
@@ -169,33 +166,38 @@ def compare(options: argparse.Namespace, name: str) -> tuple[list[str], str, lis
     return rows, " | ".join(["| " + name, str(base_mb), *predicted]) + " |", ratios
 
 
-def compare_cluster(binary: str) -> None:
-    """Three nodes with one copy beside a server with the memory of all three; then one is killed, and comes back empty."""
+def hits_of_rounds(port: int) -> Iterator[float]:
+    """In percent. Each call plays the same reads."""
     rng = random.Random(1)
     keys = [(b"key:%d" % rank, int(rng.lognormvariate(7, 1)) % 60_000 + 1, 0) for rank in range(400_000)]
-    ranks = zipf(len(keys), 0.9, 3)
-    warming, measured = ([keys[rank] for rank in itertools.islice(ranks, count)] for count in (700_000, 200_000))
-    with redis_like(binary, SHIPPED_POLICY, 3 * NODE_MB) as (port, _):
-        application = Application(port)
-        application.run(warming)
-        print(f"single server: {100 * application.run(measured).hit_ratio:.1f} % hits")
+    reads = (keys[rank] for rank in zipf(len(keys), 0.9, 3))
+    application = Application(port)
+    while True:
+        yield 100 * application.run(itertools.islice(reads, 200_000)).hit_ratio
+
+
+def compare_cluster(binary: str, node_mb: int) -> None:
+    """Three nodes with one copy beside a server with the memory of all three; then one is killed, and comes back empty."""
     cluster = StandaloneCluster(binary, threads=(1,), lines=(
         "cluster-copies 1", "cluster-durability none", "cluster-on-quorum-loss best-copy", "cluster-heal-after 8",
-        f"maxmemory {NODE_MB}mb", f"maxmemory-policy {SHIPPED_POLICY}"))
+        f"maxmemory {node_mb}mb", f"maxmemory-policy {SHIPPED_POLICY}"))
     try:
         cluster.start_placed()
-        application = Application(cluster.nodes[0].standalone_port)
-        application.run(warming)
-        print(f"cluster: {100 * application.run(measured).hit_ratio:.1f} % hits")
+        rounds = hits_of_rounds(cluster.nodes[0].standalone_port)
+        ours = list(itertools.islice(rounds, WARM_ROUNDS))
         killed = time.monotonic()
         cluster.nodes[2].kill()
         cluster.nodes[2].start()
         cluster.wait_ok()
         cluster.wait_placed()
-        application.run(warming)
-        print(f"{time.monotonic() - killed:.0f} s after a kill: {100 * application.run(measured).hit_ratio:.1f} % hits")
+        while time.monotonic() < killed + 60:
+            ours.append(next(rounds))
     finally:
         cluster.stop()
+    with redis_like(binary, SHIPPED_POLICY, 3 * node_mb) as (port, _):
+        single = list(itertools.islice(hits_of_rounds(port), len(ours)))
+    for when, at in (("before the kill", WARM_ROUNDS - 1), ("a minute after it", -1)):
+        print(f"{when}: cluster {ours[at]:.1f} % hits, single server {single[at]:.1f} %")
 
 
 def main() -> None:
@@ -205,11 +207,11 @@ def main() -> None:
     parser.add_argument("--traces")
     parser.add_argument("--loads", nargs="+", choices=[*TRACES, *TTL_LOADS], default=[*TTL_LOADS, *TRACES])
     parser.add_argument("--only-ours", action="store_true")
-    parser.add_argument("--cluster", action="store_true")
+    parser.add_argument("--cluster", nargs="?", type=int, const=48)
     options = parser.parse_args()
     options.ours = os.path.abspath(options.ours)
     if options.cluster:
-        return compare_cluster(options.ours)
+        return compare_cluster(options.ours, options.cluster)
     if options.traces is None:
         parser.error("--traces or --cluster is needed")
     with ProcessPoolExecutor(3) as pool:
