@@ -120,6 +120,14 @@ class NoisyClient(LinkedCase):
         links[0].call("HOTKEYS", "RESET")
         self.assertEqual([links[2].call("HOTKEYS", word) for word in ("GET", "STOP")], [None, None])
 
+    def test_the_hottest_key_of_all_may_be_the_hottest_of_no_node(self):
+        links = [self.link(port) for port in self.start_cluster("cluster-available-prefix cart:", "cluster-copy-lease-reads 0")]
+        links[0].call("HOTKEYS", "START", "METRICS", 1, "NET", "COUNT", 1)
+        run(links[0], [("GET", f"key:{number:02}") for number in range(40)] * 200)
+        for link in links:
+            run(link, [("GET", "cart:1")] * 100)
+        self.assertEqual(as_map(links[1].call("HOTKEYS", "GET")[0])[b"by-net-bytes"][::2], [b"cart:1"])
+
     def test_keys_count_wherever_and_however_they_are_used(self):
         """At leased copies, as available keys, and in commands over several nodes by the clients of two threads."""
         port = self.start_cluster("cluster-available-prefix cart:", "cluster-copy-lease-reads 1")[1]

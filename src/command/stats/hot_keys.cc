@@ -105,7 +105,7 @@ int64_t HotKeys::DurationMs(UnixMs now) const {
 }
 
 std::vector<HeavyHitters::Item> HotKeys::TopByCpu() const {
-  auto items = by_cpu_.Top(settings_.count);
+  auto items = by_cpu_.Top(kCandidatesMax);
   for (auto& item : items) {
     item.weight = item.weight * static_cast<uint64_t>(settings_.sample_ratio) / 1000;
   }
@@ -113,7 +113,7 @@ std::vector<HeavyHitters::Item> HotKeys::TopByCpu() const {
 }
 
 std::vector<HeavyHitters::Item> HotKeys::TopByNet() const {
-  auto items = by_net_.Top(settings_.count);
+  auto items = by_net_.Top(kCandidatesMax);
   for (auto& item : items) item.weight *= static_cast<uint64_t>(settings_.sample_ratio);
   return items;
 }

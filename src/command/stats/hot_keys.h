@@ -36,6 +36,10 @@ struct HotKeysSettings {
 
 class HotKeys {
  public:
+  // More than are ever shown: a key that is used on several shards or nodes may be among the hottest of
+  // none.
+  static constexpr size_t kCandidatesMax = 256;
+
   struct Cost {
     uint64_t cpu_ns = 0;
     uint64_t net_bytes = 0;
@@ -72,7 +76,8 @@ class HotKeys {
   const CpuTimes& cpu_before() const { return cpu_before_; }
   int64_t DurationMs(UnixMs now) const;
   const Totals& totals() const { return totals_; }
-  // Estimates for all commands: what was sampled times the ratio. Microseconds and bytes.
+  // Up to kCandidatesMax estimates for all commands: what was sampled times the ratio. Microseconds and
+  // bytes.
   std::vector<HeavyHitters::Item> TopByCpu() const;
   std::vector<HeavyHitters::Item> TopByNet() const;
   // What the keys took in memory when they were last looked at. Bytes.

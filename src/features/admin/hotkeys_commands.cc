@@ -1,6 +1,7 @@
 // HOTKEYS START, STOP, GET, RESET, as Redis 8.8 has them, and INFO's section hotkeys. The metric
 // SIZE is our own: the largest of the keys that are written.
 
+#include <absl/container/flat_hash_map.h>
 #include <sys/resource.h>
 
 #include <algorithm>
@@ -37,27 +38,30 @@ struct HotKeysReport {
   Items by_size;
 };
 
-// A key that is read together with others can be on several shards.
-void Merge(Items* into, const Items& items, bool adds_weights) {
-  const auto earlier_count = std::ssize(*into);
-  for (const HeavyHitters::Item& item : items) {
-    const auto end = into->begin() + earlier_count;
-    const auto same = std::ranges::find(into->begin(), end, item.text, &HeavyHitters::Item::text);
-    if (same == end) {
-      into->push_back(item);
-    } else {
-      same->weight =
-          adds_weights ? same->weight + item.weight : std::max(same->weight, item.weight);
-    }
-  }
-}
-
 void KeepHeaviest(Items* items, size_t count) {
   std::ranges::stable_sort(*items, std::greater(), &HeavyHitters::Item::weight);
   if (items->size() > count) items->resize(count);
 }
 
-std::optional<HotKeysReport> Report(const Services& services) {
+// A key that is read together with others can be on several shards.
+void Merge(Items* into, const Items& items, bool adds_weights) {
+  into->reserve(into->size() + items.size());  // so that `earlier` stays valid
+  absl::flat_hash_map<std::string_view, uint64_t*> earlier;
+  for (HeavyHitters::Item& item : *into) earlier.emplace(item.text, &item.weight);
+  for (const HeavyHitters::Item& item : items) {
+    if (const auto same = earlier.find(item.text); same == earlier.end()) {
+      into->push_back(item);
+    } else {
+      uint64_t& weight = *same->second;
+      weight = adds_weights ? weight + item.weight : std::max(weight, item.weight);
+    }
+  }
+  KeepHeaviest(into, HotKeys::kCandidatesMax);
+}
+
+enum class Kept : bool { kAsManyAsAsked, kAllCandidates };
+
+std::optional<HotKeysReport> Report(const Services& services, Kept kept) {
   HotKeysReport report;
   for (const auto* state : AllStates(services)) {
     if (*state == nullptr) continue;
@@ -71,6 +75,7 @@ std::optional<HotKeysReport> Report(const Services& services) {
     Merge(&report.by_size, shard.TopBySize(), false);
   }
   if (report.first == nullptr) return std::nullopt;
+  if (kept == Kept::kAllCandidates) return report;
   for (Items* const items : {&report.by_cpu, &report.by_net, &report.by_size})
     KeepHeaviest(items, report.first->settings().count);
   return report;
@@ -254,7 +259,9 @@ void ReplySlots(CommandContext& context, const std::vector<int>& named) {
 
 void HotkeysGet(CommandContext& context, ArgCursor /*args*/) {
   ReplyWriter& reply = context.reply;
-  const auto report = Report(context.services);
+  // For a client of the standalone port the reports of all nodes are added up first.
+  const auto report = Report(
+      context.services, context.session.standalone ? Kept::kAllCandidates : Kept::kAsManyAsAsked);
   if (!report) return reply.Null();
   const HotKeysSettings& settings = report->first->settings();
   reply.Array(1);  // one report for each node that was asked
@@ -316,7 +323,7 @@ void WriteItems(InfoWriter& out, std::string_view metric, const Items& items) {
 }
 
 void HotkeysSection(InfoWriter& out, const Services& services) {
-  const auto report = Report(services);
+  const auto report = Report(services, Kept::kAsManyAsAsked);
   if (!report) return;
   const UnixMs now(services.process->clock->WallMs());
   out.Field("hotkeys_tracking_active", report->first->ActiveAt(now) ? 1 : 0);
