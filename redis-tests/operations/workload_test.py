@@ -3,6 +3,7 @@
 
 workload_test.py --server PATH [unittest's arguments]
 """
+import contextlib
 import itertools
 import json
 import os
@@ -270,7 +271,12 @@ class Policy(WorkloadCase):
         for _ in range(6):
             application.run(used * 2 + in_turn(b"once:", itertools.islice(numbers, 5000), 2000))
         self.cluster.nodes[2].kill()
-        application.run(in_turn(b"once:", itertools.islice(numbers, 15_000), 2000))
+
+        def floods():
+            """A node that loses a lead with a write in flight closes the connection."""
+            with contextlib.suppress(ConnectionError):
+                return self.application(ports[0]).run(in_turn(b"once:", itertools.islice(numbers, 15_000), 2000))
+        self.assertTrue(floods() or floods())
         self.assertGreater(count_of(link, "used:", range(3000)), 2800)
 
 

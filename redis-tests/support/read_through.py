@@ -37,6 +37,11 @@ class Application:
         self.replies.close()
         self.socket.close()
 
+    def line(self) -> bytes:
+        if not (line := self.replies.readline()):
+            raise ConnectionError("the server has closed the connection")
+        return line
+
     def run(self, requests: Iterable[Request], after_batch: Callable[[], None] = lambda: None) -> Outcome:
         """A key that is twice in a pipeline is read once."""
         outcome = Outcome()
@@ -55,7 +60,7 @@ class Application:
         self.socket.sendall(b"".join(b"*2\r\n$3\r\nGET\r\n$%d\r\n%s\r\n" % (len(key), key) for key, _, _ in requests))
         missed = []
         for request in requests:
-            head = self.replies.readline()
+            head = self.line()
             if head == b"$-1\r\n":
                 missed.append(request)
             elif head.startswith(b"$"):
@@ -69,7 +74,7 @@ class Application:
             b"*%d\r\n$3\r\nSET\r\n$%d\r\n%s\r\n$%d\r\n%s\r\n" % (5 if ttl else 3, len(key), key, size, VALUES[:size]) +
             (b"$2\r\nEX\r\n$%d\r\n%d\r\n" % (len(str(ttl)), ttl) if ttl else b"") for key, size, ttl in requests))
         for _ in requests:
-            if (reply := self.replies.readline()) != b"+OK\r\n" and not reply.startswith(b"-OOM"):
+            if (reply := self.line()) != b"+OK\r\n" and not reply.startswith(b"-OOM"):
                 raise RuntimeError(f"SET: {reply!r}")
 
 

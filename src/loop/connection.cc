@@ -168,6 +168,14 @@ void Connection::Kill() {
   ended_ = killed_ = true;
 }
 
+bool Connection::KillIfTicketFailed(CommitWaits* waits) {
+  const uint64_t failed = session_.replies.FailedTicket(*waits);
+  if (failed == 0) return false;
+  waits->Forget(failed);
+  Kill();
+  return true;
+}
+
 void Connection::OnEnd(StreamEnd end) {
   (void)end;
   ended_ = true;

@@ -181,6 +181,9 @@ class Connection final : public StreamHandler, public ClientSocket {
   bool ended() const { return ended_; }
   // Closed at the next occasion, whatever it still has to get, or has sent.
   void Kill();
+  // Kills it, and returns true, if its next reply waits for a ticket that has failed. What became of the
+  // command is not known, and silence says just that.
+  bool KillIfTicketFailed(CommitWaits* waits);
   // Where those that were killed and are still there are counted.
   void CountKillsIn(size_t* count) { killed_count_ = count; }
   bool killed() const { return killed_; }

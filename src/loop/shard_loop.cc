@@ -471,6 +471,10 @@ void ShardLoop::Finish(const Work& work) {
   if (session.close_after_reply && connection.drained() && !IsCoordinated(session))
     return Close(&connection);
   if (limits_.IsOverOutput(connection)) return Close(&connection);
+  // A ticket may have failed while its replies stood behind one from another shard or node.
+  if (groups_ != nullptr && session.replies.held() &&
+      connection.KillIfTicketFailed(&groups_->waits()))
+    return Close(&connection);
   if (session.replies.held() && !connection.held) {
     connection.held = true;
     held_.push_back(&connection);

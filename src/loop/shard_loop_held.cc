@@ -48,14 +48,7 @@ void ShardLoop::ReleaseHeld() {
   held.swap(held_);
   for (Connection* connection : held) {
     connection->held = false;
-    if (groups_ != nullptr) {
-      const uint64_t failed = connection->session().replies.FailedTicket(groups_->waits());
-      if (failed != 0) {
-        // What became of its commands is not known, and silence says just that.
-        groups_->waits().Forget(failed);
-        connection->Kill();
-      }
-    }
+    if (groups_ != nullptr) connection->KillIfTicketFailed(&groups_->waits());
     Ready(connection);
   }
 }
