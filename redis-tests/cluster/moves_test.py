@@ -121,6 +121,7 @@ class Moves(Filled):
         link.send(("SET", "k", "alone"))
         self.assertRaises(OSError, link.read)
         lonely.process.send_signal(signal.SIGSTOP)
+        os.waitpid(lonely.process.pid, os.WUNTRACED)  # or it might still pass the write on
         for node in others:
             node.start()
         self.until(lambda: all(map(self.cluster.is_ok, others)), 30)
