@@ -10,15 +10,11 @@ import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 from linked_case import LinkedCase  # noqa: E402
+from paced_load import leader_ports  # noqa: E402
 from server_under_test import take_flags  # noqa: E402
 from standalone_cluster import StandaloneCluster  # noqa: E402
 
 SERVER = "torc-server"
-
-
-def leads(node, key):
-    slot = node.call("CLUSTER", "KEYSLOT", key)
-    return any(first <= slot <= last and leader[1] == node.port for first, last, leader, *_ in node.call("CLUSTER", "SLOTS"))
 
 
 class UnknownOutcome(LinkedCase):
@@ -27,13 +23,16 @@ class UnknownOutcome(LinkedCase):
         self.addCleanup(cluster.stop)
         cluster.start_placed()
         node, *others = cluster.nodes
-        own, foreign = (next(key for key in range(1000) if leads(node, key) == is_own) for is_own in (True, False))
+        leaders = leader_ports(node)
+        by_is_own = {leaders[node.call("CLUSTER", "KEYSLOT", key)] == node.port: key for key in range(100)}
+        own, foreign = by_is_own[True], by_is_own[False]
         link = self.link(node.standalone_port)
         link.socket.settimeout(30)
         link.call("GET", foreign)
         for other in others:
             other.process.send_signal(signal.SIGSTOP)
             self.addCleanup(other.process.send_signal, signal.SIGCONT)
+            os.waitpid(other.process.pid, os.WUNTRACED)
         link.send(("GET", foreign), ("SET", own, 1))
         received = b""
         while more := link.socket.recv(1000):

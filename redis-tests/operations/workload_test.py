@@ -139,14 +139,14 @@ class Curve(WorkloadCase):
 
         def read_new_keys():
             self.assertLessEqual(wanted_after(in_turn(b"once:", itertools.islice(numbers, 2000), 2000)), 3)
-        while named(link.call("POOL", "STATS"))["evicted-keys"] < 2000:
+        while named(link.call("POOL", "STATS"))["evicted-keys"] < 20_000:
             read_new_keys()
         ends = time.monotonic() + 6
         while time.monotonic() < ends:
             read_new_keys()
         link.call("FLUSHALL")
         link.call("CONFIG", "RESETSTAT")
-        self.until(lambda: wanted_after(popular(5000, seed=next(numbers))) == 4, 120)
+        self.until(lambda: wanted_after(popular(5000, seed=next(numbers))) == 4, 60)
         self.assertIn("evictions", [node.figures()["cluster_nodes_wanted_for"] for node in self.cluster.nodes])
 
     def test_a_cluster_wants_one_more_node_only_for_hits(self):
