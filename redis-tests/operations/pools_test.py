@@ -143,6 +143,25 @@ class Pools(PoolCase):
         self.cluster.nodes[2].kill()
         self.assert_ttls(self.link(ports[0]))
 
+    def test_a_pool_and_a_policy_with_nested_prefixes_change_without_each_other(self):
+        link = self.link(self.start_cluster("pool wide prefix a: ttl 1000")[1])
+
+        def rules():
+            """Of each key: its TTL in thousands, and whether it is available."""
+            found = []
+            for key in ("a:1", "a:b:1", "a:b:c:1"):
+                link.send(("SET", key, 1), ("TTL", key), ("GETVERSIONS", key), ("DEL", key))
+                _, ttl, versions, _ = (link.read_item() for _ in range(4))
+                found.append((isinstance(ttl, int) and round(ttl / 1000), isinstance(versions, list)))
+            return found
+        self.cluster.nodes[1].call("CLUSTER", "POLICY", "PREFIX", "a:b:", "AVAILABLE")
+        self.until(lambda: rules() == [(1, False), (1, True), (1, True)])
+        link.call("POOL", "SET", "narrow", "prefix", "a:b:c:", "ttl", 2000)
+        self.until(lambda: rules() == [(1, False), (1, True), (2, True)])
+        for name in ("wide", "narrow"):
+            link.call("POOL", "DEL", name)
+        self.until(lambda: rules() == [(0, False), (0, True), (0, True)])
+
     def test_an_edited_line_wins_over_saved_rules_and_an_old_one_does_not(self):
         for keeps, save in (("appendonly yes", "PING"), ("appendonly yes", "BGREWRITEAOF"), ("", "SAVE")):
             with self.subTest(save=save):

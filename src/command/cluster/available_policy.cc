@@ -1,9 +1,6 @@
 #include "command/cluster/available_policy.h"
 
-#include <utility>
-
 #include "base/bytes.h"
-#include "base/check.h"
 
 namespace torc {
 namespace {
@@ -12,7 +9,7 @@ constexpr uint8_t kPolicyFormat = 1;
 constexpr size_t kObjectionBytesMax = 4096;
 
 void PutRules(const AvailableRules& rules, ByteWriter* out) {
-  out->Varint(rules.list().size());
+  out->Varint(rules.size());
   for (const AvailableRule& rule : rules) {
     out->U16(static_cast<uint16_t>(rule.db.value()));
     out->Blob(rule.prefix);
@@ -27,33 +24,29 @@ bool GetFlag(ByteReader* in) {
 }
 
 AvailableRules GetRules(ByteReader* in) {
-  std::vector<AvailableRule> rules;
+  AvailableRules rules;
   uint64_t count = in->Varint();
-  if (count > AvailableRules::kCountMax) in->Invalidate();
+  if (count > AvailablePolicy::kConfiguredRulesMax) in->Invalidate();
   for (; count > 0 && in->ok(); --count) {
     AvailableRule& rule = rules.emplace_back();
     rule.db = DbIndex(in->U16());
     rule.prefix = in->Blob(SIZE_MAX);
     rule.last_writer_wins = GetFlag(in);
   }
-  return AvailableRules(std::move(rules));
+  return rules;
 }
 
 }  // namespace
 
-AvailableRules::AvailableRules(std::vector<AvailableRule> list) : list_(std::move(list)) {
-  TORC_CHECK(list_.size() <= kCountMax, "who reads rules counts them");
-  std::vector<PrefixIndex::Row> rows;
-  rows.reserve(list_.size());
-  for (const AvailableRule& rule : list_)
-    rows.push_back({rule.db, rule.prefix, static_cast<PrefixIndex::RuleId>(rows.size() + 1)});
-  index_ = std::make_shared<const PrefixIndex>(rows);
-}
-
-KeyMode AvailablePolicy::ModeOf(DbIndex db, std::string_view key) const {
-  const bool is_available = rules.Of(db, key) != nullptr;
-  if (next && is_available != (next->Of(db, key) != nullptr)) return KeyMode::kChanging;
-  return is_available ? KeyMode::kAvailable : KeyMode::kStrong;
+std::vector<RuleTable::Row> AvailablePolicy::Rows() const {
+  using enum KeyRule::Conflicts;
+  std::vector<RuleTable::Row> rows;
+  for (const AvailableRule& rule : rules)
+    rows.push_back(
+        {rule.db, rule.prefix, {.conflicts = rule.last_writer_wins ? kLastWriterWins : kSiblings}});
+  for (const AvailableRule& rule : next ? *next : rules)
+    rows.push_back({rule.db, rule.prefix, {.will_be_available = true}});
+  return rows;
 }
 
 std::string EncodePolicy(const AvailablePolicy& policy) {

@@ -7,14 +7,13 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/ids.h"
-#include "store/prefix_index.h"
+#include "store/rule_table.h"
 
 namespace torc {
 
@@ -25,36 +24,12 @@ struct AvailableRule {
   bool operator==(const AvailableRule&) const = default;
 };
 
-// A list of rules, which never changes, with its index.
-class AvailableRules {
- public:
-  // A configuration may name more than CLUSTER POLICY takes.
-  static constexpr size_t kCountMax = 16384;
-
-  AvailableRules() = default;
-  explicit AvailableRules(std::vector<AvailableRule> list);
-
-  const std::vector<AvailableRule>& list() const { return list_; }
-  auto begin() const { return list_.begin(); }
-  auto end() const { return list_.end(); }
-  bool empty() const { return list_.empty(); }
-
-  // The one with the longest prefix; null: the key is strong. Without a call: most reads ask.
-  [[gnu::always_inline]] const AvailableRule* Of(DbIndex db, std::string_view key) const {
-    const PrefixIndex::RuleId id = empty() ? PrefixIndex::kNoRule : index_->Find(db, key);
-    return id == PrefixIndex::kNoRule ? nullptr : &list_[id - 1];
-  }
-  bool operator==(const AvailableRules& other) const { return list_ == other.list_; }
-
- private:
-  std::vector<AvailableRule> list_;
-  std::shared_ptr<const PrefixIndex> index_;
-};
-
-enum class KeyMode : uint8_t { kStrong, kAvailable, kChanging };
+using AvailableRules = std::vector<AvailableRule>;
 
 struct AvailablePolicy {
   static constexpr size_t kRulesMax = 64;
+  // A configuration may name more than CLUSTER POLICY takes.
+  static constexpr size_t kConfiguredRulesMax = 16384;
   static constexpr size_t kPrefixBytesMax = 1024;
 
   uint64_t version = 0;  // 0: the config file's
@@ -63,7 +38,7 @@ struct AvailablePolicy {
   uint64_t change = 0;                   // names that change, or the last one
   std::string objection{};               // why the last one was refused; empty: it was not
 
-  KeyMode ModeOf(DbIndex db, std::string_view key) const;
+  std::vector<RuleTable::Row> Rows() const;
   bool operator==(const AvailablePolicy&) const = default;
 };
 

@@ -34,7 +34,7 @@ AvailablePolicy PolicyInForce(const CommandContext& context) {
 }
 
 void ShowRules(const AvailableRules& rules, ReplyWriter& reply) {
-  reply.Array(rules.list().size());
+  reply.Array(rules.size());
   for (const AvailableRule& rule : rules) {
     reply.Map(3);
     reply.Bulk("db");
@@ -47,9 +47,9 @@ void ShowRules(const AvailableRules& rules, ReplyWriter& reply) {
 }
 
 // The rules as the arguments want them.
-std::vector<AvailableRule> TakeRuleChange(const CommandContext& context, ArgCursor& args,
-                                          const AvailableRules& in_force) {
-  std::vector<AvailableRule> rules = in_force.list();
+AvailableRules TakeRuleChange(const CommandContext& context, ArgCursor& args,
+                              const AvailablePolicy& in_force) {
+  AvailableRules rules = in_force.rules;
   AvailableRule rule;
   const bool has_db = args.TakeWith("DB", 1);
   if (has_db) {
@@ -68,7 +68,7 @@ std::vector<AvailableRule> TakeRuleChange(const CommandContext& context, ArgCurs
   if (args.Take("STRONG")) {
     if (known != rules.end()) {
       rules.erase(known);
-    } else if (in_force.Of(rule.db, rule.prefix) != nullptr) {
+    } else if (RuleTable(in_force.Rows()).Find(rule.db, rule.prefix).is_available()) {
       args.Fail("ERR these keys are available by a wider rule: make that one STRONG");
     }
     return rules;
@@ -112,7 +112,7 @@ void ClusterPolicy(CommandContext& context, ArgCursor args) {
   if (context.session.blocked != nullptr) return AwaitPolicyChange(context);
   AvailablePolicy policy = PolicyInForce(context);
   if (args.AtEnd()) return ShowRules(policy.rules, context.reply);
-  AvailableRules next(TakeRuleChange(context, args, policy.rules));
+  AvailableRules next = TakeRuleChange(context, args, policy);
   if (!args.Done(context.reply)) return;
   if (policy.next) return context.reply.Error(kOtherChange);
   if (next == policy.rules) return context.reply.Ok();

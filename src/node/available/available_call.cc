@@ -253,8 +253,9 @@ std::string_view AvailableCall::Replace(KeyName key) {
 // --- Siblings
 
 bool AvailableCall::ShowsSiblings() const {
-  const AvailableRule* const rule = parts_.rules->Of(context_.session.db, context_.argv[1]);
-  return rule != nullptr && !rule->last_writer_wins;
+  const RuleTable& rules = parts_.values->keyspace().pools().rules();
+  return rules.Find(context_.session.db, context_.argv[1]).conflicts ==
+         KeyRule::Conflicts::kSiblings;
 }
 
 size_t AvailableCall::SiblingCount() const {

@@ -22,7 +22,6 @@ class AvailableCall final : private EffectSink, private NewKeyListener {
  public:
   struct Parts {
     AvailableValues* values = nullptr;
-    const AvailableRules* rules = nullptr;
     uint64_t cluster = 0;  // named by the contexts of versions
     const Command* command = nullptr;
     const AvailableCommand* how = nullptr;

@@ -127,10 +127,11 @@ Status AvailableFiles::Convert(const std::vector<std::string>& paths) {
 }
 
 Status AvailableFiles::CheckPrefixes(const AvailableRules& rules) {
+  const RuleTable table(AvailablePolicy{.rules = rules}.Rows());
   for (int i = 0; i < kSlotCount; ++i) {
     const Slot slot(static_cast<uint16_t>(i));
     for (const auto& [db, key] : HolderOf(slot).KeysIn(slot)) {
-      if (rules.Of(DbIndex(db), key) != nullptr || !HolderOf(slot).values().Has({key, db}))
+      if (table.Find(DbIndex(db), key).is_available() || !HolderOf(slot).values().Has({key, db}))
         continue;
       return Status::InvalidArgument(Format(
           "this node has the available key '%s', which no cluster-available-prefix begins: set the "
@@ -161,11 +162,11 @@ StatusOr<AvailablePolicy> AvailableFiles::FindPolicy() {
   for (const std::string& prefix : parts_.prefixes) {
     if (!prefix.empty()) configured.push_back({.prefix = prefix});
   }
-  if (configured.size() > AvailableRules::kCountMax) {
+  if (configured.size() > AvailablePolicy::kConfiguredRulesMax) {
     return Status::InvalidArgument(
-        Format("available keys have at most %zu prefixes", AvailableRules::kCountMax));
+        Format("available keys have at most %zu prefixes", AvailablePolicy::kConfiguredRulesMax));
   }
-  return AvailablePolicy{.rules = AvailableRules(std::move(configured))};
+  return AvailablePolicy{.rules = std::move(configured)};
 }
 
 // u64 version · the policy · u32 CRC32C of both.

@@ -17,16 +17,17 @@ std::string ObjectionTo(std::string_view mode, DbIndex db, std::string_view key)
 
 }  // namespace
 
-ModeSurvey::ModeSurvey(std::shared_ptr<const AvailablePolicy> policy) : policy_(std::move(policy)) {
-  const auto add = [this](const AvailableRules& rules, const AvailableRules& others, KeyMode mode) {
+ModeSurvey::ModeSurvey(const AvailablePolicy& policy)
+    : version_(policy.version), rules_(policy.Rows()) {
+  const auto add = [this](const AvailableRules& rules, KeyMode mode) {
     for (const AvailableRule& rule : rules) {
-      if (others.Of(rule.db, rule.prefix) == nullptr &&
+      if (rules_.Find(rule.db, rule.prefix).mode() == KeyMode::kChanging &&
           std::ranges::count(dbs_, std::pair(rule.db, mode)) == 0)
         dbs_.emplace_back(rule.db, mode);
     }
   };
-  add(*policy_->next, policy_->rules, KeyMode::kStrong);
-  add(policy_->rules, *policy_->next, KeyMode::kAvailable);
+  add(*policy.next, KeyMode::kStrong);
+  add(policy.rules, KeyMode::kAvailable);
 }
 
 std::optional<std::string> ModeSurvey::Step(const Keyspace& led, const Keyspace& copies,
@@ -50,7 +51,7 @@ std::optional<std::string> ModeSurvey::Step(const Keyspace& led, const Keyspace&
                                    [&](const torc::Entry& entry) {
                                      ++entries;
                                      if (entry.ExpiredAt(led.now()) ||
-                                         policy_->ModeOf(db, entry.key()) != KeyMode::kChanging)
+                                         rules_.Find(db, entry.key()).mode() != KeyMode::kChanging)
                                        return;
                                      objection = ObjectionTo(is_strong ? "strong" : "available", db,
                                                              entry.key());

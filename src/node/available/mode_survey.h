@@ -5,7 +5,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -19,16 +18,17 @@ namespace torc::cluster {
 class ModeSurvey {
  public:
   // `policy` has next rules.
-  explicit ModeSurvey(std::shared_ptr<const AvailablePolicy> policy);
+  explicit ModeSurvey(const AvailablePolicy& policy);
 
-  uint64_t version() const { return policy_->version; }
+  uint64_t version() const { return version_; }
   // Nothing while there is more to do; then the objection, empty if there is none. A partition's strong
   // keys are in one of the first two keyspaces.
   std::optional<std::string> Step(const Keyspace& led, const Keyspace& copies,
                                   const Keyspace& available);
 
  private:
-  std::shared_ptr<const AvailablePolicy> policy_;
+  uint64_t version_;
+  RuleTable rules_;
   std::vector<std::pair<DbIndex, KeyMode>> dbs_;  // left; the walk is in the last one
   size_t partition_ = 0;
   uint64_t position_ = 0;

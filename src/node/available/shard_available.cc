@@ -49,19 +49,19 @@ bool SwapsAvailableKeys(const ShardState& state, const Command& command, Argv ar
 }
 
 // Nothing if some keys are strong and some available.
-std::optional<KeyMode> ModeOfCall(const AvailablePolicy& policy, DbIndex db, const Command& command,
+std::optional<KeyMode> ModeOfCall(const RuleTable& rules, DbIndex db, const Command& command,
                                   Argv argv, const KeyRef& hint) {
   if ((command.spec.keys[0].use & kKeyNotKey) != 0) return KeyMode::kStrong;
   const DbIndex target =
       command.spec.group == torc::Group::kGeneric ? TargetDb(db, command, argv) : db;
   if (command.has_one_key && hint.text.data() != nullptr && target == db) {
-    return policy.ModeOf(db, hint.text);
+    return rules.Find(db, hint.text).mode();
   }
   const auto keys = KeysOf(command, argv);
   if (!keys || keys->empty()) return KeyMode::kStrong;
-  const KeyMode mode = policy.ModeOf(target, argv[keys->back().position]);
+  const KeyMode mode = rules.Find(target, argv[keys->back().position]).mode();
   for (const KeyArgument& key : *keys) {
-    const KeyMode own = policy.ModeOf(db, argv[key.position]);
+    const KeyMode own = rules.Find(db, argv[key.position]).mode();
     if (own == mode) continue;
     return std::max(own, mode) == KeyMode::kChanging ? std::optional(KeyMode::kChanging)
                                                      : std::nullopt;
@@ -110,11 +110,11 @@ bool ShardAvailable::AreAllStrong(DbIndex db, const Command& command, Argv argv)
   if (command.Has(kAllPartitions) && IsFlush(command.full_name))
     return !Flushes(FlushedBy(command, db));
   if (SwapsAvailableKeys(state_, command, argv)) return false;
-  return ModeOfCall(*cluster_map_.policy, db, command, argv, {}) == KeyMode::kStrong;
+  return ModeOfCall(pools_->rules(), db, command, argv, {}) == KeyMode::kStrong;
 }
 
 bool ShardAvailable::AreAllAvailable(DbIndex db, const Command& command, Argv argv) const {
-  return ModeOfCall(*cluster_map_.policy, db, command, argv, {}) == KeyMode::kAvailable;
+  return ModeOfCall(pools_->rules(), db, command, argv, {}) == KeyMode::kAvailable;
 }
 
 bool ShardAvailable::IsIdempotent(const Command& command, Argv argv) const {
@@ -147,8 +147,7 @@ bool ShardAvailable::IsIdempotent(const Command& command, Argv argv) const {
 
 Route ShardAvailable::Judge(Session& session, const Command& command, Argv argv,
                             const KeyRef& hint) {
-  const std::optional<KeyMode> mode =
-      ModeOfCall(*cluster_map_.policy, session.db, command, argv, hint);
+  const std::optional<KeyMode> mode = ModeOfCall(pools_->rules(), session.db, command, argv, hint);
   if (mode == KeyMode::kStrong)
     return command.has_one_key ? Route() : JudgeStrong(session, command, argv);
   if (!mode) return JudgeAcrossSlots(session, command, argv, true);
@@ -180,7 +179,8 @@ Route ShardAvailable::JudgeVisitor(const Session& session, const Command& comman
   state_.slot = kNoSlot;
   SlotOfCall(command, argv, hint, &state_.slot);
   vnode().FollowOrders();
-  if (ModeOfCall(*vnode_->policy(), session.db, command, argv, hint) != KeyMode::kAvailable)
+  if (ModeOfCall(vnode_->values().keyspace().pools().rules(), session.db, command, argv, hint) !=
+      KeyMode::kAvailable)
     return Route::Refused(kModeChanges);
   return NeedOf(session.db, command, argv) == ColdReads::Need::kUnreadable
              ? Route::Refused(kUnreadableKeyError)
@@ -204,7 +204,7 @@ Route ShardAvailable::JudgeStrong(const Session& session, const Command& command
   if (state_.parts.available->is_broken() && Flushes(FlushedBy(command, session.db)))
     return Route::Refused(kNotWritten);
   const bool would_remove_nothing = command.full_name == "flushdb" &&
-                                    cluster_map_.policy->rules.Of(session.db, "") != nullptr &&
+                                    pools_->rules().Find(session.db, "").is_available() &&
                                     !MayRemoveKeys();
   if (!would_remove_nothing) return {};
   return Refuse(command,

@@ -50,7 +50,7 @@ class ShardAvailable final : public OtherKeys {
   // Whether the key is strong, and stays so. Most reads ask.
   bool IsPlainlyStrong(DbIndex db, std::string_view key) const {
     return !in_use() || (!key.empty() && !may_begin_[static_cast<uint8_t>(key[0])]) ||
-           (!cluster_map_.policy->next && cluster_map_.policy->rules.Of(db, key) == nullptr);
+           (!cluster_map_.policy->next && !pools_->rules().Find(db, key).is_available());
   }
   // As ClusterInterface::AdmitsRead, for all other keys.
   const Services* AdmitsRead(const Session& session, const Command& command, const KeyRef& key);
@@ -170,6 +170,8 @@ class ShardAvailable final : public OtherKeys {
   ShardState& state_;
   const ClusterMap& cluster_map_;
   Vnode* vnode_ = nullptr;
+  KeyspacePools* pools_ = nullptr;  // of the strong keys; its rules include `followed_`
+  std::shared_ptr<const AvailablePolicy> followed_;
   std::array<bool, 256> may_begin_{};  // by its first byte: whether a key may be other than strong
   std::vector<uint8_t> is_owned_;      // by partition: whether the node should have a copy
   std::atomic<int> moving_ = -1;

@@ -18,6 +18,9 @@ void ShardAvailable::NoteClusterMap() {
   if (!in_use()) return;
   const AvailablePolicy& policy = *cluster_map_.policy;
   vnode().FollowOrders();
+  pools_ = &state_.parts.shard->keyspace().pools();
+  if (std::exchange(followed_, cluster_map_.policy) != cluster_map_.policy)
+    pools_->SetPolicyRows(policy.Rows());
   may_begin_.fill(policy.next.has_value());
   for (const AvailableRule& rule : policy.rules) {
     if (rule.prefix.empty()) may_begin_.fill(true);
@@ -35,7 +38,7 @@ void ShardAvailable::NoteClusterMap() {
   if (policy.version == policy_version()) return;
   policy_version_.store(policy.version, std::memory_order_release);
   survey_.reset();
-  if (policy.next) survey_.emplace(cluster_map_.policy);
+  if (policy.next) survey_.emplace(policy);
 }
 
 void ShardAvailable::FollowSettings() {

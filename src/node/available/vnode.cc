@@ -47,6 +47,8 @@ void Vnode::FollowOrders() {
   const VnodeOrders before = std::exchange(orders_, node_.posted_orders_.Get());
   if (orders_.seed != before.seed)
     coordinator_.BeginWriting(available::WriterId(orders_.seed), true);
+  if (orders_.policy != before.policy)
+    values_.keyspace().pools().SetPolicyRows(orders_.policy->Rows());
   if (orders_.layout != before.layout) coordinator_.SetLayout(*orders_.layout);
   coordinator_.SetRetention(orders_.retention);
   if (orders_.repairs != before.repairs && shard_ == 0) {

@@ -27,7 +27,6 @@ class Vnode {
   available::Coordinator& coordinator() { return coordinator_; }
   AvailableValues& values() { return values_; }
   AvailableTier* tier() { return tier_.get(); }  // may be null
-  const AvailablePolicy* policy() const { return orders_.policy.get(); }
 
   // --- Turns
   void FollowSettings();

@@ -11,9 +11,7 @@ KeyEvents Vnode::Run(const CommandContext& context, available::Copies copies) {
   values_.SetNow({values_.now().mono, context.now});
   coordinator_.Want(copies);
   KeyEvents events =
-      AvailableCall({&values_, &orders_.policy->rules, node_.cluster_, form.command, form.how},
-                    context)
-          .Run();
+      AvailableCall({&values_, node_.cluster_, form.command, form.how}, context).Run();
   if (tier_ != nullptr) tier_->spiller().Relieve();
   return events;
 }

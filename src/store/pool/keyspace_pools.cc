@@ -15,7 +15,7 @@ void DropPoolCensus::operator()(PoolCensus* census) const {
 }
 
 [[gnu::noinline]] void PoolCensus::Count(const Entry& entry, const PoolUsage& change) {
-  const PoolId id = layout->index.Find(db, entry.key());
+  const PoolId id = layout->index.Find(db, entry.key()).pool;
   if (keeper != nullptr && change.keys > 0) keeper->NoteArrival(*this, id, entry);
   if (!is_complete && HashBytes(entry.key(), hash_seed) >= counted_below) return;
   if (id >= by_pool.size()) by_pool.resize(id + size_t{1});
@@ -68,7 +68,8 @@ void KeyspacePools::SetTable(std::shared_ptr<const PoolTable> table) {
   const std::shared_ptr<const PoolTable> before = std::exchange(table_, std::move(table));
   const std::vector<Pool> pools_before = std::exchange(pools_, {});
   ++version_;
-  index_ = table_ == nullptr ? nullptr : &table_->layout()->index;
+  rules_ = active() ? &table_->layout()->index : nullptr;
+  if (joint_rules_ != nullptr) JoinRules();
   sets_deadlines_ = false;
   bool leases_fills = false;
   for (size_t id = 0; active() && id < table_->rules().size(); ++id) {
@@ -93,6 +94,19 @@ void KeyspacePools::SetTable(std::shared_ptr<const PoolTable> table) {
   ForEachTable([this](DbIndex db, PartitionId partition, PartitionTable& each) {
     Enter(db, partition, each);
   });
+}
+
+void KeyspacePools::SetPolicyRows(std::vector<RuleTable::Row> rows) {
+  policy_rows_ = std::move(rows);
+  JoinRules();
+}
+
+void KeyspacePools::JoinRules() {
+  std::vector<RuleTable::Row> rows;
+  if (active()) rows = RowsOfPools(table_->rules());
+  rows.insert(rows.end(), policy_rows_.begin(), policy_rows_.end());
+  joint_rules_ = std::make_unique<RuleTable>(std::move(rows));
+  rules_ = joint_rules_.get();
 }
 
 void KeyspacePools::ChooseClocks() {

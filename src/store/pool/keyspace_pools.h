@@ -84,7 +84,7 @@ class KeyspacePools {
   KeyspacePools& operator=(const KeyspacePools&) = delete;
 
   // Whether there are rules. Most functions below need some.
-  bool active() const { return index_ != nullptr; }
+  bool active() const { return table_ != nullptr; }
   // Takes up the table of the keyspace's options, and the keyspace's time.
   void Follow();
   // The same without waiting for the next Keyspace::SetNow.
@@ -93,8 +93,13 @@ class KeyspacePools {
   // Another number for each table that it has followed.
   uint64_t version() const { return version_; }
 
-  PoolId IdOf(DbIndex db, std::string_view key) const { return index_->Find(db, key); }
-  Pool& Of(DbIndex db, std::string_view key) { return pools_[index_->Find(db, key)]; }
+  // Replaces the rows of the cluster's policy. They change only by this call, not with the pools'.
+  void SetPolicyRows(std::vector<RuleTable::Row> rows);
+  // Those rows and the pools'. Needs active() or that call, and dies with the next change of either.
+  const RuleTable& rules() const { return *rules_; }
+
+  PoolId IdOf(DbIndex db, std::string_view key) const { return rules_->Find(db, key).pool; }
+  Pool& Of(DbIndex db, std::string_view key) { return pools_[rules_->Find(db, key).pool]; }
   std::span<Pool> all() { return pools_; }
   std::span<const Pool> all() const { return pools_; }
 
@@ -156,6 +161,7 @@ class KeyspacePools {
   friend struct PoolCensus;
 
   void SetTable(std::shared_ptr<const PoolTable> table);
+  void JoinRules();
   void ChooseClocks();
   AccessClock& OwnClockOf(DbIndex db, std::string_view key);
   template <typename Visit>
@@ -170,7 +176,7 @@ class KeyspacePools {
   Keyspace* keyspace_;
   AccessClock* server_clock_;
   S3Fifo* s3_fifo_;
-  const PrefixIndex* index_ = nullptr;  // table_'s
+  const RuleTable* rules_ = nullptr;  // joint_rules_, or without a policy the layout's
   Workload workload_{keyspace_};
   std::vector<Pool> pools_;
   bool has_own_clocks_ = false;  // of another kind than the server's policy needs
@@ -180,6 +186,8 @@ class KeyspacePools {
   bool may_lease_fills_ = true;
   ClockKind server_kind_ = ClockKind::kLru;  // that the pools' clocks were chosen for
   std::shared_ptr<const PoolTable> table_;
+  std::vector<RuleTable::Row> policy_rows_;
+  std::unique_ptr<RuleTable> joint_rules_;
   uint64_t version_ = 0;
   std::vector<AccessClock> clocks_;  // by ClockKind
   int64_t uncounted_tables_ = 0;

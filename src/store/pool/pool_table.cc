@@ -33,17 +33,16 @@ bool NamesSameKeys(const PoolRule& one, const PoolRule& other) {
   return one.name == other.name && one.db == other.db && one.prefixes == other.prefixes;
 }
 
-std::vector<PrefixIndex::Row> RowsOfPools(std::span<const PoolRule> rules) {
-  static_assert(kDefaultPool == PrefixIndex::kNoRule);
-  std::vector<PrefixIndex::Row> rows;
+}  // namespace
+
+std::vector<RuleTable::Row> RowsOfPools(std::span<const PoolRule> rules) {
+  std::vector<RuleTable::Row> rows;
   for (size_t pool = 0; pool < rules.size(); ++pool) {
     for (const std::string& prefix : rules[pool].prefixes)
-      rows.push_back({rules[pool].db, prefix, static_cast<PoolId>(pool)});
+      rows.push_back({rules[pool].db, prefix, {.pool = static_cast<PoolId>(pool)}});
   }
   return rows;
 }
-
-}  // namespace
 
 PoolLayout::PoolLayout(std::span<const PoolRule> rules)
     : index(RowsOfPools(rules)), totals(rules.size()) {}

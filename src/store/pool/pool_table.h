@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "store/pool/pool_rule.h"
-#include "store/prefix_index.h"
+#include "store/rule_table.h"
 
 namespace torc {
 
@@ -31,6 +31,9 @@ struct PoolUsage {
   bool operator==(const PoolUsage&) const = default;
 };
 
+// `rules`: by PoolId.
+std::vector<RuleTable::Row> RowsOfPools(std::span<const PoolRule> rules);
+
 // Which key is in which pool, and what each pool takes in all keyspaces of the process, copies
 // included. Tables that differ only in limits, policies and times share one, so no key is counted anew.
 struct PoolLayout {
@@ -41,7 +44,7 @@ struct PoolLayout {
 
   explicit PoolLayout(std::span<const PoolRule> rules);
 
-  const PrefixIndex index;
+  const RuleTable index;
   std::vector<Total> totals;                  // by pool; each keyspace lags by some kilobytes
   std::atomic<int64_t> uncounted_tables = 0;  // while there are any, the totals are too low
 };
@@ -58,7 +61,9 @@ class PoolTable {
   // By PoolId: the default pool, then the others by name.
   const std::vector<PoolRule>& rules() const { return rules_; }
   const std::shared_ptr<PoolLayout>& layout() const { return layout_; }
-  PoolId PoolOf(DbIndex db, std::string_view key) const { return layout_->index.Find(db, key); }
+  PoolId PoolOf(DbIndex db, std::string_view key) const {
+    return layout_->index.Find(db, key).pool;
+  }
   std::optional<PoolId> Named(std::string_view name) const;
   EvictionPolicy PolicyOf(PoolId pool, EvictionPolicy of_server) const {
     return rules_[pool].policy.value_or(of_server);

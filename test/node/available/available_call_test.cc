@@ -28,6 +28,8 @@ struct ThreeOwners {
     for (size_t i = 0; i < kCount; ++i) {
       options.emplace_back().keyspace = plain.options().keyspace;
       values.emplace_back(&nodes.node(i), &options.back(), *plain.shard().services().process);
+      values.back().keyspace().pools().SetPolicyRows(
+          AvailablePolicy{.rules = {AvailableRule()}}.Rows());
     }
     Pass(0);
   }
@@ -43,7 +45,7 @@ struct ThreeOwners {
     const CommandContext outer(command, argv, session, reply, nodes.now().wall,
                                plain.shard().services(), nullptr);
     Pass(0);
-    AvailableCall({&values[node], &rules, 0, &command, FindAvailableCommand(command)}, outer).Run();
+    AvailableCall({&values[node], 0, &command, FindAvailableCommand(command)}, outer).Run();
     if (finishes) values[node].copier().Finish();
     return std::string(session.replies.bytes().view());
   }
@@ -68,7 +70,6 @@ struct ThreeOwners {
   FakeClock clock;
   TestShard plain{{}, &clock};
   available::FewNodes nodes{kCount, kCount};
-  AvailableRules rules{{AvailableRule()}};
   std::deque<EngineOptions> options;
   std::deque<AvailableValues> values;
 };

@@ -142,7 +142,7 @@ TEST_CASE("without available keys the log keeps its first format") {
 
 TEST_CASE("a policy that was adopted holds after a restart, whatever the configuration says") {
   SimDisk disk;
-  AvailablePolicy policy = {.version = 2, .rules = AvailableRules({{.prefix = "count:"}})};
+  AvailablePolicy policy = {.version = 2, .rules = {{.prefix = "count:"}}};
   REQUIRE(LoneStart(&disk, "cart:").files.Adopt(policy).ok());
   LoneStart(&disk, "cart:").Set("count:1");
   LoneStart lone(&disk, "");
@@ -150,7 +150,7 @@ TEST_CASE("a policy that was adopted holds after a restart, whatever the configu
   CHECK(*lone.node.orders().policy == policy);
   policy.next.emplace();
   const Keyspace& strong = lone.shard.shard().keyspace();
-  CHECK(ModeSurvey(std::make_shared<AvailablePolicy>(policy))
+  CHECK(ModeSurvey(policy)
             .Step(strong, strong, lone.vnode().values().keyspace())
             .value_or("")
             .starts_with("has the available key 'count:1' in database 0"));

@@ -9,7 +9,7 @@
 namespace torc::cluster {
 namespace {
 
-const AvailableRules kCarts({{.prefix = "cart:"}});
+const AvailableRules kCarts = {{.prefix = "cart:"}};
 
 // Three nodes with two surveyors each, which have been asked to make carts available.
 struct Changing {
@@ -39,8 +39,9 @@ TEST_CASE("a policy changes when every part of every node has found no key, and 
   cluster.Survey(1);
   cluster.nodes[2].OnSurveyed(1, "");
   for (size_t node = 0; node < 3; ++node) cluster.Look(node);
-  CHECK(cluster.policy().ModeOf(DbIndex(), "cart:1") == KeyMode::kChanging);
-  CHECK(cluster.policy().ModeOf(DbIndex(), "user:1") == KeyMode::kStrong);
+  const RuleTable rules(cluster.policy().Rows());
+  CHECK(rules.Find(DbIndex(), "cart:1").mode() == KeyMode::kChanging);
+  CHECK(rules.Find(DbIndex(), "user:1").mode() == KeyMode::kStrong);
   cluster.nodes[2].OnSurveyed(1, "");
   cluster.Look(2);
   CHECK(cluster.policy() == AvailablePolicy{.version = 2, .rules = kCarts, .change = 9});

@@ -1,23 +1,31 @@
-#include "store/prefix_index.h"
+#include "store/rule_table.h"
 
 #include <algorithm>
 #include <tuple>
 
 namespace torc {
 
-PrefixIndex::PrefixIndex(std::span<const Row> rows) {
+void KeyRule::Inherit(const KeyRule& wider) {
+  if (pool == kDefaultPool) pool = wider.pool;
+  if (conflicts == Conflicts::kNone) conflicts = wider.conflicts;
+  will_be_available |= wider.will_be_available;
+}
+
+RuleTable::RuleTable(std::vector<Row> rows) {
+  std::ranges::stable_sort(rows, {}, [](const Row& row) { return std::tie(row.db, row.prefix); });
   for (const Row& row : rows) {
-    Prefix prefix{.text = std::string(row.prefix), .db = row.db, .rule = row.rule};
+    if (!prefixes_.empty() && prefixes_.back().db == row.db &&
+        prefixes_.back().text == row.prefix) {
+      prefixes_.back().rule.Inherit(row.rule);
+      continue;
+    }
+    Prefix prefix{.text = row.prefix, .db = row.db, .rule = row.rule};
     for (size_t i = 0; i < std::min(row.prefix.size(), sizeof(uint64_t)); ++i) {
       prefix.head |= uint64_t{static_cast<uint8_t>(row.prefix[i])} << (8 * i);
       prefix.head_mask |= uint64_t{0xff} << (8 * i);
     }
     prefixes_.push_back(std::move(prefix));
   }
-  const auto place = [](const Prefix& prefix) { return std::tie(prefix.db, prefix.text); };
-  std::ranges::stable_sort(prefixes_, {}, place);
-  const auto is_same = [&](const Prefix& a, const Prefix& b) { return place(a) == place(b); };
-  prefixes_.erase(std::unique(prefixes_.begin(), prefixes_.end(), is_same), prefixes_.end());
   nodes_.reserve(2 * prefixes_.size());
   for (auto first = prefixes_.begin(); first != prefixes_.end();) {
     const DbIndex db = first->db;
@@ -30,12 +38,13 @@ PrefixIndex::PrefixIndex(std::span<const Row> rows) {
   root_count_ = roots_.size();
 }
 
-const PrefixIndex::Node* PrefixIndex::Build(std::span<Prefix> prefixes, const Prefix* longest) {
+const RuleTable::Node* RuleTable::Build(std::span<Prefix> prefixes, const Prefix* longest) {
   const std::string& least = prefixes.front().text;
   const auto common =
       static_cast<size_t>(std::ranges::mismatch(least, prefixes.back().text).in1 - least.begin());
   if (common == least.size()) {
     prefixes.front().shorter = longest;
+    prefixes.front().rule.Inherit(longest->rule);
     longest = &prefixes.front();
     prefixes = prefixes.subspan(1);
   }

@@ -1,6 +1,6 @@
 #pragma once
-// PrefixIndex: finds the rule of a key, by the longest prefix that a rule names in its database. Pools and
-// the cluster's policy of available keys both use it.
+// RuleTable: what holds for a key by its database and prefix: its pool, and in a cluster whether it is an
+// available key. Each keyspace looks both up in one such table (KeyspacePools::rules).
 //
 // A PATRICIA tree (Morrison 1968) that branches on bytes. The descent reads only the bytes in which
 // prefixes differ, and ends at the longest prefix that the key can have. One comparison decides; if it
@@ -17,26 +17,45 @@
 
 #include "base/bytes.h"
 #include "base/ids.h"
+#include "store/pool/pool_rule.h"
 
 namespace torc {
 
-class PrefixIndex {
+enum class KeyMode : uint8_t { kStrong, kAvailable, kChanging };
+
+// Each field is that of the longest prefix that sets it.
+struct KeyRule {
+  // How an available string shows concurrent writes. kNone: the key is strong.
+  enum class Conflicts : uint8_t { kNone, kSiblings, kLastWriterWins };
+
+  bool is_available() const { return conflicts != Conflicts::kNone; }
+  KeyMode mode() const {
+    if (is_available() != will_be_available) return KeyMode::kChanging;
+    return is_available() ? KeyMode::kAvailable : KeyMode::kStrong;
+  }
+  // Takes the fields that it does not set.
+  void Inherit(const KeyRule& wider);
+
+  PoolId pool = kDefaultPool;
+  Conflicts conflicts = Conflicts::kNone;
+  bool will_be_available = false;  // if the change of policy that is under way, if any, succeeds
+};
+
+class RuleTable {
  public:
-  using RuleId = uint16_t;
-  static constexpr RuleId kNoRule = 0;
   struct Row {
     DbIndex db;
-    std::string_view prefix;
-    RuleId rule;
+    std::string prefix;
+    KeyRule rule;
   };
 
-  // Of rows with the same database and prefix the first counts.
-  explicit PrefixIndex(std::span<const Row> rows);
-  PrefixIndex(const PrefixIndex&) = delete;
-  PrefixIndex& operator=(const PrefixIndex&) = delete;
+  // Of rows with the same database and prefix, the first that sets a field counts.
+  explicit RuleTable(std::vector<Row> rows);
+  RuleTable(const RuleTable&) = delete;
+  RuleTable& operator=(const RuleTable&) = delete;
 
-  [[gnu::always_inline]] RuleId Find(DbIndex db, std::string_view key) const {
-    if (db.value() >= root_count_) return kNoRule;
+  [[gnu::always_inline]] const KeyRule& Find(DbIndex db, std::string_view key) const {
+    if (db.value() >= root_count_) return none_.rule;
     const Node* node = roots_[db.value()];
     while (node->offset < key.size()) {
       const Node* const child = (*node->children)[static_cast<uint8_t>(key[node->offset])];
@@ -59,7 +78,7 @@ class PrefixIndex {
 
     std::string text{};
     DbIndex db{};
-    RuleId rule = kNoRule;
+    KeyRule rule{};
     uint64_t head = 0;  // the first eight bytes of the text
     uint64_t head_mask = 0;
     const Prefix* shorter = nullptr;  // the longest prefix of this one; at last none_
