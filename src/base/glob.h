@@ -11,4 +11,10 @@ enum class GlobCase { kSensitive, kInsensitive };
 bool GlobMatch(std::string_view pattern, std::string_view text,
                GlobCase letter_case = GlobCase::kSensitive);
 
+// What every text begins with that matches the pattern, case-sensitively; at most 64 bytes of it.
+inline std::string_view GlobPrefix(std::string_view pattern) {
+  pattern = pattern.substr(0, 64);
+  return pattern.substr(0, pattern.find_first_of("*?[\\"));
+}
+
 }  // namespace torc

@@ -200,7 +200,16 @@ class Table : private TableCore {
   // anything may happen to the table: an entry that is there all the time is visited exactly once.
   // `visit` may not change the table.
   template <class Visitor>
-  uint64_t Scan(uint64_t cursor, Visitor&& visit) const;
+  uint64_t Scan(uint64_t cursor, Visitor&& visit) const {
+    size_t none = 0;
+    return ScanIf(
+        cursor, [](const Entry*) { return true; }, visit, &none);
+  }
+  // The same for the entries that are wanted. Others are not hashed, which is most of a scan's work.
+  // A whole scan adds their number to `unwanted_count`.
+  template <class IsWanted, class Visitor>
+  uint64_t ScanIf(uint64_t cursor, IsWanted&& is_wanted, Visitor&& visit,
+                  size_t* unwanted_count) const;
 
   // Says that the entry of this hash has a rank now. Traits::Rank must agree. A rank that went away
   // or rose need not be told: VisitLowest finds out.

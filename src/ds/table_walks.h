@@ -26,10 +26,11 @@ void Table<Traits>::Describe(const void* traits, void* const* entries, size_t co
 }
 
 template <class Traits>
-template <class Visitor>
-uint64_t Table<Traits>::Scan(uint64_t cursor, Visitor&& visit) const {
+template <class IsWanted, class Visitor>
+uint64_t Table<Traits>::ScanIf(uint64_t cursor, IsWanted&& is_wanted, Visitor&& visit,
+                               size_t* unwanted_count) const {
   constexpr uint32_t kHomesMax = 16;
-  constexpr uint32_t kAhead = 3;
+  constexpr uint32_t kAhead = 4;
   constexpr int kShift = 64 - kTablePositionBits;
   TableSegment* const segment = SegmentOf(cursor << kShift);
   const uint32_t n = segment->bucket_count;
@@ -43,6 +44,10 @@ uint64_t Table<Traits>::Scan(uint64_t cursor, Visitor&& visit) const {
     for (uint32_t step = 0, b = home; step < n; ++step) {
       const TableBucket& bucket = segment->buckets()[b];
       EachIn(bucket, [&](Entry* entry) {
+        if (!is_wanted(entry)) {
+          *unwanted_count += step == 0 ? 1 : 0;
+          return;
+        }
         const uint64_t position = traits_.Hash(entry) >> kShift;
         if (position < cursor || position >= next) return;
         any = true;

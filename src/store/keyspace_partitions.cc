@@ -133,11 +133,16 @@ void KeyspacePartitions::TrimTables() {
 
 uint64_t KeyspacePartitions::ScanPartition(DbIndex db, PartitionId partition, uint64_t position,
                                            const std::function<void(const Entry&)>& visit,
-                                           const ColdWalk& walk) const {
+                                           const ColdWalk& walk, ScanHint* hint) const {
   const PartitionTable* const table = keyspace_->TableOf(db, partition);
   if (table == nullptr) return 0;
   if (table->cold_counts.keys > 0) return keyspace_->tier_->Scan(*table, position, visit, walk);
-  return table->Scan(position, [&](Entry* entry) { visit(*entry); });
+  const auto visit_entry = [&](Entry* entry) { visit(*entry); };
+  if (hint == nullptr || hint->prefix.empty()) return table->Scan(position, visit_entry);
+  const auto has_prefix = [prefix = hint->prefix](const Entry* entry) {
+    return IsSameKey(entry->key().substr(0, prefix.size()), prefix);
+  };
+  return table->ScanIf(position, has_prefix, visit_entry, &hint->passed_count);
 }
 
 bool KeyspacePartitions::WalkSome(WalkPlace* place, size_t entries_max, const Relocator& visit) {

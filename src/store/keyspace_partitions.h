@@ -21,6 +21,12 @@ struct ColdWalk {
   bool needs_all = false;
 };
 
+// Lets a scan pass over keys that do not begin with the prefix. It may visit some all the same.
+struct ScanHint {
+  std::string_view prefix;
+  size_t passed_count = 0;
+};
+
 class KeyspacePartitions {
  public:
   explicit KeyspacePartitions(Keyspace* keyspace) : keyspace_(keyspace) {}
@@ -54,8 +60,8 @@ class KeyspacePartitions {
   // position, or 0 at the end. Every key present throughout a full scan is visited at least once.
   // Expired keys are visited too.
   uint64_t ScanPartition(DbIndex db, PartitionId partition, uint64_t position,
-                         const std::function<void(const Entry&)>& visit,
-                         const ColdWalk& walk = {}) const;
+                         const std::function<void(const Entry&)>& visit, const ColdWalk& walk = {},
+                         ScanHint* hint = nullptr) const;
 
   // The cursor of a walk that may pause for any length of time. Such a walk suits maintenance; for
   // a point-in-time view see snapshot_walk.h.

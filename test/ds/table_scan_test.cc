@@ -91,6 +91,24 @@ TEST_CASE(
   CHECK(calls < keys / 5);
 }
 
+TEST_CASE("a scan with a filter visits each wanted entry once, and counts the others") {
+  for (const HashKind kind : {HashKind::kGood, HashKind::kSharedTop, HashKind::kFewValues}) {
+    ItemModel model(kind);
+    for (uint64_t key = 0; key < 2'000; ++key) model.Insert(key);
+    std::multiset<uint64_t> seen;
+    size_t unwanted_count = 0;
+    uint64_t cursor = 0;
+    do {
+      cursor = model.table.ScanIf(
+          cursor, [](const Item* item) { return item->key % 100 == 0; },
+          [&](const Item* item) { seen.insert(item->key); }, &unwanted_count);
+    } while (cursor != 0);
+    CHECK(seen.size() == 20);
+    for (uint64_t key = 0; key < 2'000; key += 100) CHECK(seen.contains(key));
+    if (kind == HashKind::kGood) CHECK(unwanted_count == 1'980);
+  }
+}
+
 TEST_CASE("a cursor that no scan returned is taken as a place to go on from") {
   ItemModel model(HashKind::kGood);
   for (uint64_t key = 0; key < 2'000; ++key) model.Insert(key);

@@ -69,7 +69,8 @@ std::optional<std::string> RandomAvailableKey(const ClusterInterface* cluster, D
 // Both tables are in the order of the same hash. A step ends where the shorter of their steps does.
 uint64_t ScanBothKinds(const ClusterInterface* cluster, const Keyspace& strong, DbIndex db,
                        PartitionId partition, uint64_t position,
-                       const std::function<void(const Entry&)>& visit, const ColdWalk& walk) {
+                       const std::function<void(const Entry&)>& visit, const ColdWalk& walk,
+                       ScanHint* hint) {
   constexpr uint64_t kEnd = uint64_t{1} << kTablePositionBits;
   const auto end_of = [](uint64_t next) { return next == 0 ? kEnd : next; };
   uint64_t end = 0;
@@ -80,7 +81,8 @@ uint64_t ScanBothKinds(const ClusterInterface* cluster, const Keyspace& strong, 
           db, partition, position, [](const Entry&) {}, walk));
     });
   }
-  if (end == 0) return strong.partitions().ScanPartition(db, partition, position, visit, walk);
+  if (end == 0)
+    return strong.partitions().ScanPartition(db, partition, position, visit, walk, hint);
   const auto visit_some = [&](const Entry& entry) {
     if (strong.HashOf(entry.key()) >> (64 - kTablePositionBits) < end) visit(entry);
   };

@@ -28,6 +28,7 @@ std::optional<std::string> RandomAvailableKey(const ClusterInterface* cluster, D
 // KeyspacePartitions::ScanPartition over the keys of `strong` and the available ones.
 uint64_t ScanBothKinds(const ClusterInterface* cluster, const Keyspace& strong, DbIndex db,
                        PartitionId partition, uint64_t position,
-                       const std::function<void(const Entry&)>& visit, const ColdWalk& walk = {});
+                       const std::function<void(const Entry&)>& visit, const ColdWalk& walk = {},
+                       ScanHint* hint = nullptr);
 
 }  // namespace torc

@@ -40,7 +40,7 @@ struct Met {
 
 // Visits some keys of a partition from `position` on; returns how many, and moves the position on.
 int64_t ScanStep(const CommandContext& context, const Keyspace& owner, PartitionId partition,
-                 const ScanOptions& options, uint64_t* position, Met* met) {
+                 const ScanOptions& options, ScanHint hint, uint64_t* position, Met* met) {
   int64_t seen = 0;
   const auto visit = [&](const Entry& entry) {
     ++seen;
@@ -51,9 +51,10 @@ int64_t ScanStep(const CommandContext& context, const Keyspace& owner, Partition
       met->keys.emplace_back(entry.key());
     }
   };
-  *position = ScanBothKinds(context.services.cluster, owner, context.session.db, partition,
-                            *position, visit, {.reads_values = false, .failure = &met->failure});
-  return seen;
+  *position =
+      ScanBothKinds(context.services.cluster, owner, context.session.db, partition, *position,
+                    visit, {.reads_values = false, .failure = &met->failure}, &hint);
+  return seen + static_cast<int64_t>(hint.passed_count);
 }
 
 // How far one call goes: until it has seen COUNT keys. If a filter has left fewer, it goes on for a slice of
@@ -75,6 +76,11 @@ class ScanLimit {
   }
 
   void NoteSeen(int64_t count) { seen_ += count; }
+  // A step with a hint passes some hundred keys, which would overshoot a small COUNT.
+  ScanHint hint() const {
+    constexpr int64_t kSmallCountMax = 256;
+    return {seen_ < std::min(options_->count, kSmallCountMax) ? "" : GlobPrefix(options_->pattern)};
+  }
   bool AllowsStep(uint64_t partition, uint64_t position) {
     if (seen_ < options_->count && steps_left_-- > 0) return true;
     const Services& services = context_->services;
@@ -104,7 +110,7 @@ uint64_t ScanFrom(CommandContext& context, uint64_t cursor, const ScanOptions& o
   const auto partition_count = static_cast<uint64_t>(dataset.partition_count());
   while (partition < partition_count && limit.AllowsStep(partition, position)) {
     const PartitionId id(static_cast<uint16_t>(partition));
-    limit.NoteSeen(ScanStep(context, dataset.Owner(id), id, options, &position, met));
+    limit.NoteSeen(ScanStep(context, dataset.Owner(id), id, options, limit.hint(), &position, met));
     if (position == 0) ++partition;
   }
   return partition < partition_count ? partition << kPositionBits | position : 0;
@@ -125,7 +131,8 @@ std::optional<uint64_t> ScanNodeFrom(CommandContext& context, uint64_t cursor,
     const ClusterInterface::Scanned scanned = context.services.cluster->ScanOf(id, at.began_s);
     if (scanned.is_gone && cursor != 0) return std::nullopt;
     if (scanned.keyspace != nullptr) {
-      limit.NoteSeen(ScanStep(context, *scanned.keyspace, id, options, &at.position, met));
+      limit.NoteSeen(
+          ScanStep(context, *scanned.keyspace, id, options, limit.hint(), &at.position, met));
       if (at.position != 0) continue;
     }
     ++at.partition;

@@ -247,6 +247,7 @@ class LongScan final : public PlanState {
         unseen_(repeat_count == 0 ? kSeenGoal : kAllKeys) {}
 
   void GoOn(Stage& stage, const ScanOptions& options) {
+    const size_t before = keys_.size();
     uint64_t seen = 0;
     for (const std::string& answer : stage.answers()) {
       KeyList list = ListOf(answer);
@@ -254,16 +255,21 @@ class LongScan final : public PlanState {
       std::ranges::move(list.keys, std::back_inserter(keys_));
       position_ = list.next;
       if (position_ == 0) ++partition_;
-      if (position_ != 0 || keys_.size() >= goal_) break;
+      if (position_ != 0 || keys_.size() >= kGoalMax) break;
     }
     unseen_ -= std::min(unseen_, seen);
     if (keys_.size() >= goal_ || unseen_ == 0 || partition_ >= stage.partition_count())
       return ReplyPage(stage, partition_, position_, keys_);
     const size_t asked = stage.answers().size();
     const size_t width = position_ != 0 || asked == 0 ? 1 : seen < kRoundKeys ? 2 * asked : asked;
+    if (seen > 0) {
+      // As many as should have the keys that are missing, by the share that has matched.
+      const uint64_t expected =
+          (goal_ - keys_.size()) * seen / std::max<size_t>(keys_.size() - before, 1);
+      stretch_ = std::min(std::max(2 * stretch_, expected), kStretchMax);
+    }
     for (size_t i = 0; i < width && partition_ + i < stage.partition_count(); ++i)
       AskForKeys(stage, partition_ + i, position_, stretch_, options);
-    stretch_ = std::min(4 * stretch_, kStretchMax);
     stage.NoteProgress();
   }
 

@@ -249,15 +249,16 @@ KeyList Trial::List(const Step& step) {
   const std::set<Scratch::Key>& tried = parts_.scratch->keys();
   const std::optional<DbIndex> source = SourceOf(step.db);
   if (!source.has_value()) list.next = 0;
+  ScanHint hint{GlobPrefix(pattern)};
   for (uint64_t stretches = 1; source.has_value(); ++stretches) {
-    list.next =
-        ScanBothKinds(parts_.state->parts.shard->services().cluster, *served_, *source,
-                      parts_.partition, list.next,
-                      [&](const Entry& entry) {
-                        if (tried.empty() || !tried.contains({step.db, std::string(entry.key())}))
-                          take(entry);
-                      },
-                      {.reads_values = false, .failure = &failure_});
+    list.next = ScanBothKinds(
+        parts_.state->parts.shard->services().cluster, *served_, *source, parts_.partition,
+        list.next,
+        [&](const Entry& entry) {
+          if (tried.empty() || !tried.contains({step.db, std::string(entry.key())})) take(entry);
+        },
+        {.reads_values = false, .failure = &failure_}, &hint);
+    list.seen += std::exchange(hint.passed_count, 0);
     if (list.next == 0 || list.seen >= count || stretches / kStretchesPerKey >= count) break;
   }
   if (list.next != 0) return list;
