@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "base/key_slot.h"
 #include "base/release_feature.h"
 #include "command/acl/access.h"
 #include "command/pool/pool_rules.h"
@@ -38,6 +39,7 @@ MatchDeletion::MatchDeletion(const Services& services, const Session& client, Ar
       del_(services.process->commands->FindOwn("del")),
       invalidate_(services.process->commands->FindFull("pool|invalidate")),
       pools_(services.keyspace->options().pools),
+      partition_count_(services.keyspace->options().partition_count),
       db_(client.db),
       last_db_(client.db) {
   if (argv.size() == 2) {
@@ -110,11 +112,28 @@ void MatchDeletion::TakePage(std::string_view reply) {
   }
 }
 
+// A page is in the order of partitions. One with many keys gets a call of its own, which needs no
+// two-phase commit.
+size_t MatchDeletion::KeptForLater() const {
+  constexpr size_t kManyKeys = 64;
+  if (found_.empty()) return 0;
+  const auto partition_of = [this](const std::string& key) {
+    return PartitionOf(KeySlot(key), partition_count_);
+  };
+  const PartitionId last = partition_of(found_.back());
+  const size_t spanned = size_t{last.value()} - partition_of(found_.front()).value() + 1;
+  if (found_.size() / kManyKeys < spanned) return 0;
+  return static_cast<size_t>(std::ranges::lower_bound(found_, last, {}, partition_of) -
+                             found_.begin());
+}
+
 void MatchDeletion::ChooseNext(const Session& client) {
   command_ = unlink_;
   args_ = {"UNLINK"};
   size_t bytes = 0;
-  while (!found_.empty() && args_.size() <= kUnlinkedKeysMax && bytes < kUnlinkedBytesGoal) {
+  const size_t kept_count = KeptForLater();
+  while (found_.size() > kept_count && args_.size() <= kUnlinkedKeysMax &&
+         bytes < kUnlinkedBytesGoal) {
     if (MayDelete(client, found_.back())) {
       bytes += args_.emplace_back(std::move(found_.back())).size();
     } else {
@@ -123,6 +142,7 @@ void MatchDeletion::ChooseNext(const Session& client) {
     found_.pop_back();
   }
   if (args_.size() > 1) return;
+  if (!found_.empty()) return ChooseNext(client);
   if (!cursor_.has_value() && db_ != last_db_) {
     db_ = DbIndex(db_.value() + 1);
     cursor_ = "0";

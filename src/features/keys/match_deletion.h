@@ -40,6 +40,8 @@ class MatchDeletion final : public UnfinishedCommand {
   void ChoosePool(const Services& services, const Session& client, std::string_view name);
   std::string RemovedText() const;
   void TakePage(std::string_view reply);
+  // How many of the keys found, from the first on, the next UNLINK leaves.
+  size_t KeptForLater() const;
   void ChooseNext(const Session& client);
   bool MayDelete(const Session& client, std::string_view key) const;
 
@@ -52,6 +54,7 @@ class MatchDeletion final : public UnfinishedCommand {
   // Fills of keys that do not exist, and values in their grace, are found by no SCAN. They are
   // invalidated before the first call, and after the last.
   bool invalidates_fills_ = false;
+  int partition_count_;
   DbIndex db_;
   DbIndex last_db_;
   std::string pattern_ = "*";

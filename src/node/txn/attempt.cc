@@ -23,12 +23,21 @@ size_t BytesOfWords(const Words& words) {
   return bytes;
 }
 
+// Keeps the strongest of each key.
+void DropRepeatedLocks(LockRequest* locks) {
+  auto& keys = locks->keys;
+  std::ranges::sort(keys, std::greater());
+  const auto is_same = [](const auto& a, const auto& b) { return a.first == b.first; };
+  keys.erase(std::unique(keys.begin(), keys.end(), is_same), keys.end());
+}
+
 }  // namespace
 
 Attempt::Attempt(Parts parts)
     : parts_(parts),
       time_(parts.link->state().parts.shard->now()),
       keep_at_(parts.link->now() + kLockKeepUs) {
+  for (auto& [partition, locks] : parts_.known->partitions) DropRepeatedLocks(&locks);
   if (!parts_.locks_first) return;
   for (const auto& [partition, locks] : parts_.known->partitions) unlocked_.push_back(partition);
   std::ranges::reverse(unlocked_);
@@ -38,16 +47,14 @@ Attempt::Attempt(Parts parts)
 
 // --- Rounds
 
-uint64_t Attempt::Add(PartitionId partition, Step step, const LockRequest& locks,
-                      std::string* answer) {
+uint64_t Attempt::Add(PartitionId partition, Step step, LockRequest locks, std::string* answer) {
   Party& party = parties_[partition];
   TORC_CHECK(party.then != TxnMessage::Then::kPrepare, "no step follows the last");
   if (party.next.steps.empty()) unsent_.push_back(partition);
-  KnownLocks::OfPartition& known = parts_.known->partitions[partition];
-  for (const auto& [key, mode] : locks.keys) {
-    LockMode& known_mode = known.keys[key];
-    known_mode = std::max(known_mode, mode);
-    party.next.locks.keys.emplace_back(key, mode);
+  LockRequest& known = parts_.known->partitions[partition];
+  known.keys.insert(known.keys.end(), locks.keys.begin(), locks.keys.end());
+  for (auto& [key, mode] : locks.keys) {
+    party.next.locks.keys.emplace_back(std::move(key), mode);
     party.may_write |= mode == LockMode::kExclusive;
   }
   known.whole = std::max(known.whole, locks.whole);
@@ -207,8 +214,7 @@ void Attempt::LockNext() {
   for (size_t i = 0; i < count; ++i) {
     const PartitionId partition = unlocked_.back();
     unlocked_.pop_back();
-    const KnownLocks::OfPartition& known = parts_.known->partitions.at(partition);
-    parties_[partition].next.locks = {{known.keys.begin(), known.keys.end()}, known.whole};
+    parties_[partition].next.locks = parts_.known->partitions.at(partition);
     if (!RequestSteps(partition, count == 1)) return;
   }
 }

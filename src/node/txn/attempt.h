@@ -18,13 +18,9 @@
 
 namespace torc::cluster {
 
-// The locks that attempts of a transaction have asked for.
+// The locks that attempts of a transaction have asked for. A key may repeat.
 struct KnownLocks {
-  struct OfPartition {
-    std::map<std::string, LockMode, std::less<>> keys;
-    LockMode whole = LockMode::kNone;
-  };
-  std::map<PartitionId, OfPartition> partitions;
+  std::map<PartitionId, LockRequest> partitions;
 };
 
 class Attempt {
@@ -64,7 +60,7 @@ class Attempt {
 
   // --- While it is idle. `answer` is filled in when it is idle again, and must live until then.
   // Returns the number of the step's effects.
-  uint64_t Add(PartitionId partition, Step step, const LockRequest& locks, std::string* answer);
+  uint64_t Add(PartitionId partition, Step step, LockRequest locks, std::string* answer);
   // The answer stays as it is if the wait ends first. Any other silence fails the attempt.
   void AddForNode(NodeId node, Step step, Wait wait, std::string* answer);
   // An idempotent step on available keys of that slot. If its node fails, another owner gets it.

@@ -68,6 +68,27 @@ void PlanGetMany(Stage& stage) {
   stage.Reply(std::move(reply));
 }
 
+// Asks each partition once, for `name` with its share of the call's arguments. Each key begins so many
+// words. A call with available keys goes key by key.
+void AskEachPartition(Stage& stage, const std::string& name, size_t words_per_key) {
+  const Words& args = stage.call().args;
+  std::vector<std::pair<PartitionId, size_t>> places;
+  places.reserve(args.size() / words_per_key);
+  for (size_t i = 1; i < args.size(); i += words_per_key)
+    places.emplace_back(stage.PartitionOf(args[i]), i);
+  std::ranges::sort(places);
+  Words share;
+  for (size_t i = 0; i < places.size(); ++i) {
+    if (share.empty()) share.push_back(name);
+    for (size_t word = 0; word < words_per_key; ++word)
+      share.push_back(args[places[i].second + word]);
+    if (i + 1 == places.size() || places[i + 1].first != places[i].first ||
+        stage.has_available_keys())
+      stage.Ask(std::exchange(share, {}));
+  }
+  EndsWith(stage, {});
+}
+
 // False if the call has no key of that mode.
 bool AskForKeysThatAre(KeyMode mode, Stage& stage) {
   const Call& call = stage.call();
@@ -89,18 +110,12 @@ void PlanSum(Stage& stage) {
   std::optional<int64_t>& removed = stage.removed();
   if (stage.call().is_last_stage) return stage.ReplyInteger(sum + removed.value_or(0));
   if (!stage.call().command->Has(kWrite) || !(removed || stage.has_available_keys()))
-    return AskForEachKey(stage);
+    return AskEachPartition(stage, stage.call().args[0], 1);
   // Available keys stay removed if the attempt fails. So they come before any lock, and only once.
   if (stage.number() > 0) removed = sum;
   if (!removed && AskForKeysThatAre(KeyMode::kAvailable, stage)) return;
   AskForKeysThatAre(KeyMode::kStrong, stage) ? EndsWith(stage, {})
                                              : stage.ReplyInteger(removed.value_or(0));
-}
-
-void AskToSetEach(Stage& stage) {
-  const Words& args = stage.call().args;
-  for (size_t i = 1; i + 1 < args.size(); i += 2) stage.Ask({"MSET", args[i], args[i + 1]});
-  EndsWith(stage, {});
 }
 
 // MSET and MSETNX.
@@ -118,7 +133,8 @@ void PlanSetMany(Stage& stage) {
     return;
   }
   const auto exists = [](const std::string& answer) { return IntegerOf(answer) > 0; };
-  std::ranges::any_of(stage.answers(), exists) ? stage.ReplyInteger(0) : AskToSetEach(stage);
+  std::ranges::any_of(stage.answers(), exists) ? stage.ReplyInteger(0)
+                                               : AskEachPartition(stage, "MSET", 2);
 }
 
 // --- Over copies. The call's memory has four words for each key: database, name, DUMP's reply and

@@ -29,9 +29,9 @@ Stage::~Stage() {
     } else if (added.node.has_value()) {
       parts_.attempt->AddForNode(*added.node, std::move(added.step), added.wait, answer);
     } else {
-      call_->numbers.emplace_back(
-          added.partition,
-          parts_.attempt->Add(added.partition, std::move(added.step), added.locks, answer));
+      call_->numbers.emplace_back(added.partition,
+                                  parts_.attempt->Add(added.partition, std::move(added.step),
+                                                      std::move(added.locks), answer));
     }
   }
 }
@@ -68,10 +68,11 @@ Step& Stage::Ask(DbIndex db, Words args) {
     added.step.op = Step::Op::kAvailable;
     return added_.emplace_back(std::move(added)).step;
   }
-  for (const CallKey& key : KeysOfCall(*command, db, words)) {
-    added.partition = PartitionOf(key.text);
+  const std::vector<CallKey> keys = KeysOfCall(*command, db, words);
+  if (!keys.empty()) added.partition = PartitionOf(keys.back().text);
+  added.locks.keys.reserve(keys.size());
+  for (const CallKey& key : keys)
     added.locks.keys.emplace_back(key.text, std::max(key.mode, KeyMode()));
-  }
   added.step.checks_memory = call_->checks_memory && command->Has(kDenyOom);
   return added_.emplace_back(std::move(added)).step;
 }

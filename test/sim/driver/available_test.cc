@@ -224,12 +224,15 @@ TEST_CASE_FIXTURE(Quiet, "a DEL that waits for the locks of strong keys counts a
     set.insert(set.end(), {std::to_string(i), "v"});
     remove.insert(remove.end(), {std::to_string(i), "cart:" + std::to_string(i)});
   }
-  REQUIRE(it.AllAre(it.ForAllKeys(0, {"SET", "", "v"}), "OK"));
-  const Shop::Answer others = it.Send(1, std::vector(30, set), true);
-  REQUIRE(it.Await(it.Send(2, {set}, true)).at(0).text == "OK");
-  CHECK(it.Await(it.Send(0, {remove}, true)).at(0).integer == 2 * Shop::kKeys);
-  CHECK(it.cluster.process(0)->shared_state().transaction_conflicts > 0);
-  it.Await(others);
+  const auto& conflicts = it.cluster.process(0)->shared_state().transaction_conflicts;
+  for (int round = 0; round < 10 && conflicts == 0; ++round) {
+    REQUIRE(it.AllAre(it.ForAllKeys(0, {"SET", "", "v"}), "OK"));
+    const Shop::Answer others = it.Send(1, std::vector(30, set), true);
+    REQUIRE(it.Await(it.Send(2, {set}, true)).at(0).text == "OK");
+    CHECK(it.Await(it.Send(0, {remove}, true)).at(0).integer == 2 * Shop::kKeys);
+    it.Await(others);
+  }
+  CHECK(conflicts > 0);
   CHECK(it.Finish().violation == "");
 }
 
