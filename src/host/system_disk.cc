@@ -110,7 +110,7 @@ int OpenFlags(Disk::Mode mode) {
     case Disk::Mode::kAppend:
       return O_RDWR | O_APPEND | O_CLOEXEC;
     case Disk::Mode::kReplace:
-      return O_RDWR | O_APPEND | O_CREAT | O_TRUNC | O_CLOEXEC;
+      return O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC;
   }
   return O_RDONLY;
 }
@@ -120,7 +120,14 @@ int OpenFlags(Disk::Mode mode) {
 StatusOr<std::unique_ptr<File>> SystemDisk::Open(const std::string& path, Mode mode) {
   const int fd = ::open(path.c_str(), OpenFlags(mode), 0644);
   if (fd < 0) return SystemError(path, errno);
-  return std::unique_ptr<File>(std::make_unique<SystemFile>(fd, path));
+  std::unique_ptr<File> file = std::make_unique<SystemFile>(fd, path);
+  if (mode != Mode::kReplace) return file;
+  // Not O_TRUNC: after a truncation, even of an empty file, ext4 has the next close write all of the
+  // file out. That takes a third of a second for each gigabyte, on whichever thread closes first.
+  const StatusOr<uint64_t> size_bytes = file->Size();
+  if (!size_bytes.ok()) return size_bytes.status();
+  if (*size_bytes > 0) TORC_RETURN_IF_ERROR(file->Truncate(0));
+  return file;
 }
 
 Status SystemDisk::Rename(const std::string& from, const std::string& to) {

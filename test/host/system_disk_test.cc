@@ -72,6 +72,17 @@ TEST_CASE("what is written to a file can be read, cut and read again") {
   CHECK((*file)->ReadAt(9, bytes).value() == 0);
 }
 
+TEST_CASE("a file that is replaced is truncated only if it has bytes") {
+  const Folder folder;
+  SystemDisk disk;
+  REQUIRE(disk.Open(folder / "a", Disk::Mode::kReplace).value()->Write("old").ok());
+  CHECK(disk.Open(folder / "a", Disk::Mode::kReplace).value()->Size().value() == 0);
+  const auto earlier = std::filesystem::last_write_time(folder / "a") - std::chrono::hours(1);
+  std::filesystem::last_write_time(folder / "a", earlier);
+  REQUIRE(disk.Open(folder / "a", Disk::Mode::kReplace).ok());
+  CHECK((std::filesystem::last_write_time(folder / "a") == earlier));
+}
+
 TEST_CASE("files and folders are listed, renamed and removed, and a missing one is told as such") {
   const Folder folder;
   SystemDisk disk;
