@@ -172,6 +172,7 @@ void Node::Leave(GossipNow now) {
 void Node::Feed(const GossipEvent& event) {
   GossipOutput output = gossip_.Step(event, turn_.now());
   gossip_at_ = output.next_tick;
+  probe_at_ = output.next_probe;
   turn_.output().identity_conflict |= output.identity_conflict;
   turn_.output().left |= output.left;
   for (const GossipSend& send : output.sends) {
@@ -195,6 +196,7 @@ void Node::Feed(const GossipEvent& event) {
 
 void Node::Reroute(const std::vector<Announcement>& news) {
   for (const Announcement& one : news) {
+    health_.Stir();
     turn_.output().rerouted.emplace_back(one.partition.value());
     const Replica* const replica = groups_.Find(turn_.output().rerouted.back());
     const bool supersedes =
@@ -289,6 +291,7 @@ void Node::Receive(const MessageBatch& batch, const NodeAddress& source, GossipN
 void Node::DrainGroups() {
   while (!groups_.output()->empty()) {
     groups_.output()->MoveTo(&taken_);
+    health_.Stir();
     groups_at_ =
         std::min(groups_at_, std::max(groups_.due_at(), turn_.mono() + GroupTable::kTickUs));
     KeepOwnSteps();

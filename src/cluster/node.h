@@ -213,6 +213,7 @@ class Node {
   // When gossip, the groups, the health check and the coalesced heartbeats are due.
   static constexpr MonoUs kNever{INT64_MAX};
   MonoUs gossip_at_ = kNever;
+  MonoUs probe_at_ = kNever;
   MonoUs groups_at_ = kNever;  // kNever: all are quiescent
   MonoUs health_at_{INT64_MIN};
   MonoUs heartbeat_at_{INT64_MIN};

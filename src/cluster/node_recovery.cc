@@ -16,19 +16,21 @@ constexpr int64_t kOrderUs = 10'000'000;
 
 void Node::LookAtHealth() {
   health_at_ = turn_.mono() + HealthWatch::kLookUs;
-  RetireSuperseded();
+  // Looks share their wake-up with gossip's probes.
+  if (probe_at_ > turn_.mono() + HealthWatch::kLookUs / 10)
+    health_at_ = std::min(health_at_, probe_at_);
+  const bool is_calm = health_.IsCalm(turn_.mono());
+  if (!is_calm) RetireSuperseded();
   const bool was_suspended = healing_.WasSuspended(turn_.mono());
   if (was_suspended) health_.Wake();
   const bool has_no_topology = health_.UnservedUs(kTopologyGroup, turn_.mono()) > 0;
   const HealthWatch::Known known{follower_.IsBehind(),
                                  has_no_topology ? NewestTopology().epoch() : epoch()};
-  for (const auto& [to, message] : health_.Look(known, turn_.mono())) {
-    std::string payload;
-    EncodeReport(message, &payload);
-    turn_.SendTo(to, std::move(payload));
-  }
+  health_.Look(known, turn_.mono());
+  if (!groups_sleep()) health_.Stir();
   leader_.NoticeFaulty();
-  if (const std::optional<NodeId> primary = health_.TakeUnannounced(turn_.mono())) {
+  if (const std::optional<NodeId> primary =
+          is_calm ? std::nullopt : health_.TakeUnannounced(turn_.mono())) {
     Feed(GossipMeet{AddressOf(*primary).value_or(NodeAddress())});
   }
   std::erase_if(ordered_, [&](const RecoveryPlan::Step& step) {
@@ -38,6 +40,11 @@ void Node::LookAtHealth() {
   healing_.Look(was_suspended, turn_.mono());
   if (groups_.is_fenced()) groups_at_ = std::min(groups_at_, turn_.mono() + GroupTable::kTickUs);
   groups_.SetFenced(healing_.is_fenced(), turn_.mono());
+  for (const auto& [to, message] : health_.DueReports(turn_.mono())) {
+    std::string payload;
+    EncodeReport(message, &payload);
+    turn_.SendTo(to, std::move(payload));
+  }
   if (ordered_.empty()) {
     ordered_ = healing_.Plan(turn_.mono());
     if (!ordered_.empty() && !health_.ConfirmReports(turn_.mono())) ordered_.clear();

@@ -28,6 +28,7 @@ SLOTS = 16384
 TURNS_PER_S = 100
 # Until groups have fallen silent, and memory that was used for the load alone has been given back.
 SETTLE_S = 20
+UNUSED_S = 150  # then copies are compared only once an hour
 
 
 def resident_mb(pid: int) -> float:
@@ -128,6 +129,9 @@ def main() -> None:
         keys = sum(node.call("DBSIZE") for node in cluster.nodes)
         full = sum(map(resident_mb, pids)) / 3 - idle_mb
         print(f"memory for each of {keys} keys: {full * 2**20 / keys:.1f} bytes, standalone {alone_bytes:.1f}")
+        observe("nobody asks, and copies are compared", 0, 0)
+        time.sleep(UNUSED_S)
+        observe("nobody has asked for minutes", 0, 0)
     finally:
         cluster.stop()
 

@@ -33,6 +33,7 @@ GossipOutput Gossip::Step(const GossipEvent& event, GossipNow now) {
   RunTimers();
   promised_tick_ = NextTick();
   out.next_tick = promised_tick_;
+  out.next_probe = next_probe_;
   out_ = nullptr;
   return out;
 }

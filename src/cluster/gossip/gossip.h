@@ -115,7 +115,8 @@ struct GossipOutput {
   bool identity_conflict = false;           // a newer incarnation uses our id: stop
   bool left = false;  // our leave has been disseminated, as far as we can tell
   bool has_new_distance = false;
-  MonoUs next_tick;  // a GossipTick is due then
+  MonoUs next_tick;     // a GossipTick is due then
+  MonoUs next_probe{};  // a tick that comes whatever happens meanwhile
 };
 
 class Gossip {

@@ -24,6 +24,7 @@ constexpr int64_t kStartAloneUs = 5'000'000;
 // Gossip may take many seconds to tell a node that it is cut off, so fencing has its own timeouts.
 constexpr int64_t kRemindUs = 400'000;
 constexpr int64_t kUnheardUs = 1'000'000;
+constexpr int64_t kCalmLookUs = 1'000'000;
 
 void SortOnce(std::vector<NodeId>* nodes) {
   std::ranges::sort(*nodes);
@@ -120,26 +121,52 @@ HealthWatch::Unready HealthWatch::unready() const {
   return IsFailing(condition_.ailment) ? Unready::kFailing : unready_;
 }
 
-std::vector<std::pair<NodeId, ReportMessage>> HealthWatch::Look(const Known& known, MonoUs now) {
+bool HealthWatch::MayBeFenced(NodeId node) const {
+  if (const NodeReport* const report = ReportOf(node)) return report->is_fenced;
+  return condition_.on_quorum_loss != OnQuorumLoss::kWait && !condition_.has_former_peer;
+}
+
+void HealthWatch::Look(const Known& known, MonoUs now) {
   if (!began_empty_.has_value()) began_empty_ = groups_->replicas().empty();
+  if (LookAtNodes(now)) Stir();
+  if (reports_.TakeChanged() || !IsCalm(now)) return LookAtGroups(known, now);
+  NodeReport report = reports_.own();
+  ReportCondition(&report);
+  KeepInTouch(report, now);
+  reports_.SetOwn(std::move(report));
+  silent_since_ = now;
+}
+
+bool HealthWatch::LookAtNodes(MonoUs now) {
   const std::vector<NodeId> before = std::exchange(live_, {view_->self()});
   for (const GossipMember& member : gossip_->members().all()) {
     if (member.record.state < MemberState::kDead) live_.push_back(member.record.id);
   }
   SortOnce(&live_);
   if (live_ != before) changed_at_ = now;
-  live_health_.clear();
+  const std::vector<NodeHealth> health_before = std::exchange(live_health_, {});
   for (const NodeId id : live_) {
     const NodeReport* const told = ReportOf(id);
     const Ailment ailment = told == nullptr ? Ailment::kNone : told->ailment;
     live_health_.push_back(HealthBy(id == view_->self() ? condition_.ailment : ailment));
   }
-  NodeReport report{.ailment = condition_.ailment,
-                    .is_diskless = condition_.is_diskless,
-                    .on_quorum_loss = condition_.on_quorum_loss,
-                    .load = condition_.load,
-                    .store_troubles = condition_.store_troubles};
-  if (condition_.on_quorum_loss != OnQuorumLoss::kWait) report.epoch = view_->topology().epoch();
+  return live_ != before || live_health_ != health_before;
+}
+
+void HealthWatch::ReportCondition(NodeReport* report) const {
+  report->ailment = condition_.ailment;
+  report->is_diskless = condition_.is_diskless;
+  report->is_fenced = reports_.own().is_fenced;
+  report->on_quorum_loss = condition_.on_quorum_loss;
+  report->load = condition_.load;
+  report->store_troubles = condition_.store_troubles;
+  report->epoch =
+      condition_.on_quorum_loss == OnQuorumLoss::kWait ? Epoch() : view_->topology().epoch();
+}
+
+void HealthWatch::LookAtGroups(const Known& known, MonoUs now) {
+  NodeReport report;
+  ReportCondition(&report);
   incomplete_ = 0;
   for (const auto& [group, replica] : groups_->replicas()) {
     report.is_damaged |= HasKnownLoss(*replica);
@@ -161,6 +188,17 @@ std::vector<std::pair<NodeId, ReportMessage>> HealthWatch::Look(const Known& kno
   report.is_whole = unready_ == Unready::kNone;
   reports_.SetOwn(std::move(report));
   indispensable_ = JudgeStop();
+  const auto is_safe = [](const Watched& group) {
+    return group.health == GroupHealth::kSafe && !group.unserved_since.has_value();
+  };
+  const bool is_calm = is_steady_ && unready_ == Unready::kNone && silent_since_ == now &&
+                       std::ranges::all_of(watched_, is_safe);
+  calm_until_ = now + (is_calm ? kCalmLookUs : 0);
+  calm_epoch_ = view_->topology().epoch();
+}
+
+std::vector<std::pair<NodeId, ReportMessage>> HealthWatch::DueReports(MonoUs now) {
+  reports_.SetFenced(groups_->is_fenced());
   std::vector<NodeId> peers = live_;
   std::erase(peers, view_->self());
   return reports_.Due(peers, now);

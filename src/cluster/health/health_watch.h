@@ -52,8 +52,16 @@ class HealthWatch {
     bool is_behind = false;  // another node has a newer one
     Epoch newest;            // the newest local epoch, committed or not
   };
-  // Call every kLookUs to reevaluate. Returns the reports to send.
-  std::vector<std::pair<NodeId, ReportMessage>> Look(const Known& known, MonoUs now);
+  // Call every kLookUs to reevaluate.
+  void Look(const Known& known, MonoUs now);
+  // The reports to send after a Look, and after the fence has followed it.
+  std::vector<std::pair<NodeId, ReportMessage>> DueReports(MonoUs now);
+  // While all is safe and no group is awake, Look visits the groups only once a second, or when a
+  // node, a report or the topology has changed. Call Stir when a group may have.
+  bool IsCalm(MonoUs now) const {
+    return now < calm_until_ && calm_epoch_ == view_->topology().epoch();
+  }
+  void Stir() { calm_until_ = MonoUs(INT64_MIN); }
   // Call after a suspension of the process: the reports held, or waiting in sockets, are stale.
   void Wake();
   // Asks all live nodes to confirm their reports. Returns true once they have just done so, and
@@ -84,6 +92,8 @@ class HealthWatch {
   const std::vector<NodeId>& live() const { return live_; }
   // Whether that member of the replica's group has a CopyFault, as far as is known here.
   bool IsFaulty(const Replica& replica, const Member& member) const;
+  // Whether the node is fenced, or has yet to say that it is not.
+  bool MayBeFenced(NodeId node) const;
   // Whether a group may still need the node: one has it as a voter, or is down and cannot report.
   bool MayBeVoter(NodeId node) const;
 
@@ -120,6 +130,10 @@ class HealthWatch {
   // The index in watched_: partitions, then the topology group; its size for an unknown group.
   size_t PlaceOf(GroupId group) const;
   GroupId GroupAt(size_t place) const;
+  // Returns whether one has come, gone or changed.
+  bool LookAtNodes(MonoUs now);
+  void ReportCondition(NodeReport* report) const;
+  void LookAtGroups(const Known& known, MonoUs now);
   bool IsInSync(const Replica& primary, const Member& voter, MonoUs now) const;
   void ReportLed(const Replica& primary, MonoUs now, NodeReport* report);
   bool IsLedUnseen(GroupId group) const;
@@ -150,6 +164,8 @@ class HealthWatch {
   uint64_t asked_number_ = 0;  // of the report that ConfirmReports has sent
   MonoUs asked_at_{INT64_MIN / 2};
   bool is_steady_ = false;
+  MonoUs calm_until_{INT64_MIN};
+  Epoch calm_epoch_;
   std::optional<bool> began_empty_;
   Unready unready_ = Unready::kNoCluster;  // once kNone it stays so, unless damage is found
   size_t lacking_ = 0;

@@ -18,6 +18,7 @@ constexpr uint8_t kReportIsDiskless = 4;
 constexpr uint8_t kReportHealsEmpty = 8;
 constexpr uint8_t kReportHealsFromCopy = 16;
 constexpr uint8_t kReportStoreTroubles = kTierTakesNoKeys | kIndexBuildStalls;
+constexpr uint8_t kReportIsFenced = 128;
 constexpr uint8_t kLoadEvicts = 1;
 constexpr uint8_t kLoadBalances = 2;
 constexpr uint8_t kLoadIsMoving = 4;
@@ -114,6 +115,7 @@ NodeReport ReadNodeReport(ByteReader* reader) {
   report.is_whole = (flags & kReportIsWhole) != 0;
   report.is_damaged = (flags & kReportIsDamaged) != 0;
   report.is_diskless = (flags & kReportIsDiskless) != 0;
+  report.is_fenced = (flags & kReportIsFenced) != 0;
   if ((flags & kReportHealsFromCopy) != 0) report.on_quorum_loss = OnQuorumLoss::kBestCopy;
   if ((flags & kReportHealsEmpty) != 0) report.on_quorum_loss = OnQuorumLoss::kEmpty;
   report.store_troubles = flags & kReportStoreTroubles;
@@ -153,6 +155,7 @@ void EncodeReport(const ReportMessage& message, std::string* out) {
   writer.U8(static_cast<uint8_t>(
       (report.is_whole ? kReportIsWhole : 0) | (report.is_damaged ? kReportIsDamaged : 0) |
       (report.is_diskless ? kReportIsDiskless : 0) | report.store_troubles |
+      (report.is_fenced ? kReportIsFenced : 0) |
       (report.on_quorum_loss == OnQuorumLoss::kEmpty ? kReportHealsEmpty : 0) |
       (report.on_quorum_loss == OnQuorumLoss::kBestCopy ? kReportHealsFromCopy : 0)));
   WriteList(report.safe, &writer, WriteReportedGroup);

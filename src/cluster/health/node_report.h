@@ -67,6 +67,7 @@ struct NodeReport {
   bool is_whole = false;    // all its replicas have caught up since it started
   bool is_damaged = false;  // some replica has lost entries, and has not got them back yet
   bool is_diskless = false;
+  bool is_fenced = false;  // it would give up any lead at once (self_healing.h)
   OnQuorumLoss on_quorum_loss = OnQuorumLoss::kWait;
   // The groups that it leads with a quorum: those with all their copies, and the others.
   std::vector<GroupId> safe{};

@@ -25,6 +25,7 @@ std::optional<ReportMessage> ReportExchange::Receive(NodeId from, ReportMessage 
   const bool has_report = message.report.has_value();
   if (has_report && (message.own.run != peer.held.run || message.own.number > peer.held.number)) {
     peer.held = message.own;
+    has_changed_ = true;
     peer.report = std::move(message.report);
   }
   if (message.own == peer.held && message.held.run == stamp_.run) {

@@ -21,14 +21,19 @@ class ReportExchange {
 
   const NodeReport& own() const { return own_; }
   void SetOwn(NodeReport report);
+  void SetFenced(bool is_fenced) {
+    stamp_.number += std::exchange(own_.is_fenced, is_fenced) != is_fenced ? 1 : 0;
+  }
+  // Whether a peer's report has come or gone since the last call.
+  bool TakeChanged() { return std::exchange(has_changed_, false); }
   // The peer's report; null if none has arrived since the peer was last lost.
   const NodeReport* Of(NodeId peer) const;
 
   // Returns the acknowledgement, if one is owed.
   std::optional<ReportMessage> Receive(NodeId from, ReportMessage message, MonoUs now);
   // Drops the peer's report, because its process may have exited.
-  void Forget(NodeId peer) { peers_.erase(peer); }
-  void ForgetAll() { peers_.clear(); }
+  void Forget(NodeId peer) { has_changed_ |= peers_.erase(peer) > 0; }
+  void ForgetAll() { has_changed_ |= !std::exchange(peers_, {}).empty(); }
   // Gives the report a new number, so that it is sent again. Returns that number.
   uint64_t Renew() { return ++stamp_.number; }
   // Whether the peer has confirmed its report after receiving ours with at least that number.
@@ -57,6 +62,7 @@ class ReportExchange {
   ReportStamp stamp_;
   NodeReport own_;
   std::map<NodeId, Peer> peers_;
+  bool has_changed_ = false;
 };
 
 }  // namespace torc::cluster

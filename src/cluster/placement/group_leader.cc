@@ -106,7 +106,7 @@ bool GroupLeader::LeadToPlacement(Replica* replica, bool leaving, MonoUs now) {
   if (!transfer_target.has_value() || health_->IsFaulty(*replica, *transfer_target))
     return Teaches(*replica);
   if (HasJustTakenOver(*replica, *better, now)) return true;
-  if (replica->Transfer(*transfer_target, now) == Result::kOk) groups_->Flush(replica, now);
+  if (HandTo(replica, *transfer_target, now) == Result::kOk) groups_->Flush(replica, now);
   return true;
 }
 
@@ -116,7 +116,7 @@ bool GroupLeader::HandOn(Replica* replica, std::span<const WantedOwner> wanted, 
     const std::optional<Member> transfer_target = replica->membership().OnNode(owner.node);
     const bool may = owner.node != view_->self() && transfer_target.has_value() &&
                      MayLead(owner.node) && !health_->IsFaulty(*replica, *transfer_target);
-    const Result result = may ? replica->Transfer(*transfer_target, now) : Result::kNoSuchMember;
+    const Result result = may ? HandTo(replica, *transfer_target, now) : Result::kNoSuchMember;
     has_target |= result != Result::kNoSuchMember;
     if (result != Result::kOk) continue;
     groups_->Flush(replica, now);
@@ -155,7 +155,7 @@ bool GroupLeader::Approach(Replica* replica, std::span<const WantedOwner> wanted
                              view_->topology().epoch());
   if (!step.has_value()) return false;
   if (step->transfer_to.has_value()) {
-    (void)replica->Transfer(*step->transfer_to, now);
+    (void)HandTo(replica, *step->transfer_to, now);
   } else if (!IsTooEarly(*replica, step->change, now)) {
     // A group that already has a learner is exempt from the limits: it may need several.
     const bool begins = step->change.kind == MembershipChange::Kind::kAddLearner &&
@@ -186,6 +186,13 @@ bool GroupLeader::IsTooEarly(const Replica& replica, const MembershipChange& cha
   return change.kind == MembershipChange::Kind::kRemove && present.voters.size() == 3 &&
          std::ranges::any_of(present.voters, is_leaving) && view_->IsAlive(change.node) &&
          now < epoch_since_ + replica.leader_state().FreshUs();
+}
+
+// A fenced node would step down again, and leave the group without a leader for an election timeout.
+Result GroupLeader::HandTo(Replica* replica, const Member& target, MonoUs now) const {
+  const bool is_early = replica->group() != kTopologyGroup && health_->MayBeFenced(target.node) &&
+                        !replica->membership().IsWitness(target);
+  return is_early ? Result::kNotCaughtUp : replica->Transfer(target, now);
 }
 
 bool GroupLeader::MayLead(NodeId node) const {

@@ -59,6 +59,7 @@ class GroupLeader {
   // Takes the next step against a faulty copy. Returns false if there is none.
   bool Mend(Replica* replica, std::span<const WantedOwner> wanted, MonoUs now);
   bool IsTooEarly(const Replica& replica, const MembershipChange& change, MonoUs now) const;
+  Result HandTo(Replica* replica, const Member& target, MonoUs now) const;
   bool MayLead(NodeId node) const;
   // The node that is to take the lead from this one, if any.
   std::optional<NodeId> BetterLeader(std::span<const WantedOwner> wanted) const;

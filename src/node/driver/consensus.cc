@@ -52,12 +52,12 @@ MonoUs Consensus::Turn() {
   drivers_.Release();
   PostNotes();
   context_.bus->Flush();
-  return std::min(context_.tick_at, drivers_.look_at());
+  return std::min({context_.tick_at, node_tick_at_, drivers_.look_at(now)});
 }
 
 bool Consensus::IsDue(MonoUs now) {
   return context_.wants_turn || drivers_.has_stale_peers() ||
-         now >= std::min({context_.tick_at, log_tick_at_, leases_at_});
+         now >= std::min({context_.tick_at, node_tick_at_, log_tick_at_, leases_at_});
 }
 
 void Consensus::RunNode() {
@@ -68,7 +68,7 @@ void Consensus::RunNode() {
   const bool follows = context_.follows_groups || checks_->busy();
   const bool has_all_units = DriveShards(follows ? Shards::kAll : Shards::kWaiting);
   const GossipNow now = context_.Now();
-  if (now.mono >= context_.tick_at) {
+  if (now.mono >= std::min(context_.tick_at, node_tick_at_)) {
     context_.tick_at = MonoUs(INT64_MAX);
     context_.node->Tick(now);
   }
@@ -86,6 +86,8 @@ void Consensus::RunNode() {
   Drain();
   if (mover_->receiver().Deliver(now.mono)) Drain();
   if (LookAtOperators(now)) Drain();
+  mover_->memory().set_idle(context_.node->groups_sleep() &&
+                            context_.cluster_map.policy == nullptr);
   if (mover_->memory().Look(compactor_.may_compact(), now.mono)) Drain();
   context_.TickBy(mover_->memory().due_at());
   checks_->set_read_by(context_.shared_state->reads_by_lease ? ReadBy::kLease : ReadBy::kRound);
@@ -241,7 +243,7 @@ void Consensus::DoOutput() {
   for (const SnapshotSend& send : groups.snapshot_sends) mover_->sender().Want(send);
   context_.routes_changed |= output_.routes_changed;
   rerouted_.insert(rerouted_.end(), output_.rerouted.begin(), output_.rerouted.end());
-  context_.TickBy(output_.next_tick);
+  node_tick_at_ = output_.next_tick;
   has_left_ |= output_.left && !leave_asked_;
   if (output_.identity_conflict) {
     Log(LogLevel::kWarning,
@@ -289,7 +291,9 @@ void Consensus::DoOutcomes(const std::vector<RequestOutcome>& outcomes) {
 
 void Consensus::PublishLeases(MonoUs now) {
   leases_at_ = now + kLeasesUs;
-  for (GroupDriver& groups : drivers_.groups()) groups.PublishLeases();
+  if (!context_.node->groups_sleep()) {
+    for (GroupDriver& groups : drivers_.groups()) groups.PublishLeases();
+  }
   const BusCounters counters = drivers_.Counters();
   context_.shared_state->link_overflows = counters.overflows + messages_dropped_;
   context_.shared_state->frames_sent = counters.frames_out;

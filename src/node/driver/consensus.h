@@ -154,6 +154,7 @@ class Consensus final : private BusHandler {
   CopyWatch copy_watch_{&context_, &compactor_, std::bind_front(&Consensus::ForwardTo, this)};
 
   // The state of turns.
+  MonoUs node_tick_at_{INT64_MAX};
   MonoUs log_tick_at_{INT64_MIN};
   MonoUs release_room_at_{INT64_MIN};
   MonoUs leases_at_{INT64_MIN};

@@ -22,6 +22,8 @@ constexpr uint64_t kComparedBytesPerS = uint64_t{8} << 20;
 constexpr uint64_t kPassesOfEmpty = 16;
 constexpr int64_t kCompareRestUsMax = 1'000'000;
 constexpr int64_t kCompareRetryUs = 20'000;
+constexpr int64_t kUnusedAfterUs = 120'000'000;
+constexpr int64_t kUnusedIntervalUs = 3'600'000'000;
 
 // A digest takes about a millisecond at these sizes.
 bool IsTooLargeToCompare(const Entry& entry, size_t bytes) {
@@ -36,9 +38,29 @@ MonoUs CopyComparer::due() const {
   return std::max(step_at_, *pass_began_at_ + interval_us() / (pass_count_ == 0 ? 4 : 1));
 }
 
+bool CopyComparer::TakeUse(MonoUs now) {
+  const auto& stats = state_->parts.shard->keyspace().stats();
+  // A new lead counts too.
+  const uint64_t count = stats.changes + stats.hits + stats.misses + state_->role_changes;
+  bool is_used = std::exchange(use_count_, count) != count;
+  SharedLeases& leases = state_->parts.shared_state->copy_leases;
+  for (size_t i = 0; i < state_->groups.size() && !is_used; ++i)
+    is_used = now.value() < leases.Of(PartitionId(static_cast<uint16_t>(i))).granted_until_us;
+  return is_used;
+}
+
+// Between passes.
+bool CopyComparer::Rests(MonoUs now) {
+  if (TakeUse(now)) used_at_ = now;
+  return pass_count_ > 0 && used_at_ <= *pass_began_at_ && now >= used_at_ + kUnusedAfterUs &&
+         now < *pass_began_at_ + kUnusedIntervalUs;
+}
+
 void CopyComparer::Work(MonoUs now) {
-  if (!pass_began_at_) pass_began_at_ = now;
+  if (!pass_began_at_) pass_began_at_ = used_at_ = now;
   if (now < due()) return;
+  step_at_ = now + kCompareRestUsMax;
+  if (!is_in_pass_ && Rests(now)) return;
   step_at_ = now + kCompareRetryUs;
   // The keys must be what the units so far have made them.
   Shard& shard = *state_->parts.shard;

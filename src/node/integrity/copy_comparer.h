@@ -3,7 +3,7 @@
 // CopyComparer: anti-entropy for strong keys. The shard walks over the partitions that it leads, about
 // once in cluster-compare-interval. For each stretch of keys it takes a digest and proposes a
 // ComparedRange, so that all copies take theirs at the same index of the log; integrity/copy_watch.h
-// compares them.
+// compares them. Keys that nobody has used since before their last comparison get one only each hour.
 
 #include <cstdint>
 #include <optional>
@@ -25,6 +25,9 @@ class CopyComparer {
 
  private:
   int64_t interval_us() const { return state_->parts.live->compare_interval_s * 1'000'000; }
+  // Whether a client has read or written here since the last call, or may be reading a copy.
+  bool TakeUse(MonoUs now);
+  bool Rests(MonoUs now);
   // Moves on to the next place that is to be compared. False at the end of a pass.
   bool FindPlace();
   // Nothing while its first rows are being read.
@@ -42,6 +45,8 @@ class CopyComparer {
   bool is_in_pass_ = false;
   std::optional<MonoUs> pass_began_at_;
   MonoUs step_at_{INT64_MIN};
+  uint64_t use_count_ = 0;
+  MonoUs used_at_;  // at the latest
 };
 
 }  // namespace torc::cluster

@@ -13,6 +13,7 @@ namespace torc::cluster {
 namespace {
 
 constexpr int64_t kTellUs = 100'000;
+constexpr int64_t kIdleTellUs = 1'000'000;
 // Shorter intervals: for reports while writers wait, and for one more Look after a burst of writes.
 constexpr int64_t kHoldingTellUs = 25'000;
 constexpr int64_t kSoonUs = 3'000;
@@ -330,7 +331,7 @@ void MemoryKeeper::OnDiskExcess(NodeId from, uint64_t excess_bytes, MonoUs now) 
 bool MemoryKeeper::Look(bool may_cut, MonoUs now) {
   const auto limit = static_cast<int64_t>(parts_.settings->memory_limit_bytes);
   const bool is_step = limit != 0 && appended_bytes_ >= MemoryAccount::StepBytes(limit);
-  const bool is_time = now >= tell_at_;
+  const bool is_time = now >= tell_at_ + (is_idle_ && !holds_ ? kIdleTellUs - kTellUs : 0);
   const bool is_due = now >= due_at_;
   if (!is_step && !is_time && !is_due) return false;
   was_written_ |= appended_bytes_ > 0;

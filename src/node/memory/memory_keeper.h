@@ -68,6 +68,8 @@ class MemoryKeeper {
   void OnHold(NodeId from, bool holds, MonoUs now);
   void OnDiskExcess(NodeId from, uint64_t excess_bytes, MonoUs now);
 
+  // While no key is written, a look each second is enough.
+  void set_idle(bool is_idle) { is_idle_ = is_idle; }
   // Returns true if replicas have output. `may_cut`: logs may be truncated now.
   bool Look(bool may_cut, MonoUs now);
   // When Look must be called even without another event; INT64_MAX: never.
@@ -121,7 +123,8 @@ class MemoryKeeper {
   MonoUs tell_at_{INT64_MIN};
   MonoUs due_at_{INT64_MAX};
   MonoUs moves_until_{INT64_MIN};
-  NodeLimits disk_limits_;     // on the cold keys here
+  NodeLimits disk_limits_;  // on the cold keys here
+  bool is_idle_ = false;
   bool has_arrivals_ = false;  // since the last look
   bool is_purging_ = false;
   uint64_t applied_bytes_ = 0;  // of entries, by all shards

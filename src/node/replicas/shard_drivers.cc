@@ -10,7 +10,7 @@ namespace {
 // A shard that makes no turn between two looks is served by the node's thread. The looks are closer
 // while groups have work, and for a while after.
 constexpr int64_t kActiveStallLookUs = 10'000;
-constexpr int64_t kIdleStallLookUs = 100'000;
+constexpr int64_t kIdleStallLookUs = 50'000;
 constexpr int64_t kStaysActiveUs = 200'000;
 
 LinkTuning TuningFor(const DriverContext& context, NodeId peer) {

@@ -27,7 +27,8 @@ class ShardDrivers final : private MessageSink {
   // Makes the turns of shards that are stalled, holding only these. Returns whether one of them has
   // something for the node.
   bool StandIn(MonoUs now);
-  MonoUs look_at() const { return look_at_; }
+  // An idle node needs no wake-up for it: others come as often.
+  MonoUs look_at(MonoUs now) const { return now < active_until_ ? look_at_ : MonoUs(INT64_MAX); }
   // Ends a turn of the node: posts the messages for the shards that are held, and sends their frames.
   void Release();
 

@@ -58,6 +58,55 @@ struct Waits : Simulation {
   int64_t waited_us = 0;
 };
 
+TEST_CASE_FIXTURE(Quiet, "a node that returns fenced gets its leads back without an outage") {
+  Waits it([](DriverWorld* world) {
+    world->options.live.on_quorum_loss = OnQuorumLoss::kBestCopy;
+    world->options.live.heal_after_s = 10;
+  });
+  const std::string key = it.KeyLedBy(1);
+  SUBCASE("from a suspension") {
+    it.cluster.Suspend(1, 7'000'000);
+  }
+  SUBCASE("from a restart") {
+    it.cluster.Kill(1, 7'000'000);
+  }
+  SUBCASE("from a cut") {
+    it.cluster.Isolate(1, 7'000'000);
+  }
+  it.world.RunFor(6'500'000);
+  for (const SimTime end = it.world.now() + 6'000'000; it.world.now() < end;) {
+    REQUIRE(it.Ask(0, {"SET", key, "v"}) == "OK");
+    REQUIRE(it.waited_us < 250'000);
+    it.world.RunFor(50'000);
+  }
+  CHECK(it.KeyLedBy(1) == key);
+}
+
+TEST_CASE_FIXTURE(Quiet, "a cluster that nobody uses comes to rest, and still fails over") {
+  Waits it([](DriverWorld* world) { world->options.live.compare_interval_s = 5; });
+  const std::string key = it.KeyLedBy(0);
+  const auto compared_in = [&](int64_t us) {
+    const uint64_t before = it.cluster.process(0)->shared_state().keys_compared;
+    it.world.RunFor(us);
+    return it.cluster.process(0)->shared_state().keys_compared - before;
+  };
+  it.Ask(0, {"SET", key, "v"});
+  CHECK(compared_in(140'000'000) > 20);
+  CHECK(compared_in(20'000'000) == 0);
+  for (size_t machine = 0; machine < 3; ++machine) CHECK(NodeAt(it.world, machine)->groups_sleep());
+  SUBCASE("a read ends the rest") {
+    it.Ask(0, {"GET", key});
+    CHECK(compared_in(3'000'000) > 0);
+  }
+  SUBCASE("a node is killed") {
+    it.cluster.Kill(0, 10'000'000);
+    CHECK(it.Ask(1, {"GET", key}) == "v");
+    CHECK(it.waited_us < 500'000);
+    it.world.RunFor(500'000);
+    CHECK(NodeAt(it.world, 1)->health().indispensable() != HealthWatch::Indispensable::kNo);
+  }
+}
+
 TEST_CASE_FIXTURE(Quiet,
                   "a write waits for a holder that hangs, but a read of another key does not") {
   Waits it;
