@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """What clients notice, and what it costs, when partitions move between the nodes of a cluster.
 
-utils/bench/moves.py SERVER [wipe] [restart] [join] [clients] [cost] [large] [link] [--keys 10000000] [--line DIRECTIVE ...]
+utils/bench/moves.py SERVER [wipe] [checkpoint] [restart] [join] [clients] [cost] [large] [link] [--keys 10000000] [--line DIRECTIVE ...]
 
   wipe     one of three nodes is killed, loses its disk and is filled again, under 50,000 writes a second
+  checkpoint  the same writes while the nodes write checkpoints
   restart  each node is stopped and started in turn, under 30,000 requests a second, half of them writes
   join     a fourth node comes, under 30,000 writes and as many reads a second; the same load before and after
   clients  the same while ioredis, node-redis, redis-py and redis-benchmark write, too: their errors
@@ -16,6 +17,7 @@ for a partition took which had to be sent to another node; p50, p99 and worst ar
 TORC_LOAD_SHARE=0.1 offers a tenth of the requests.
 """
 import argparse
+import glob
 import os
 import signal
 import subprocess
@@ -51,7 +53,7 @@ def rest(cluster: Cluster) -> None:
     while time.monotonic() < end:
         before = cpu_s(pids)
         time.sleep(1)  # the length of one measurement
-        if cpu_s(pids) - before < 0.1:
+        if cpu_s(pids) - before < 0.15 * len(pids):  # they go on comparing their copies
             return
     raise TimeoutError("the nodes stay busy")
 
@@ -85,6 +87,20 @@ def refill(cluster: Cluster, lost: Node, keys: int, sets: int) -> None:
 def wipe(cluster: Cluster, keys: int) -> None:
     refill(cluster, cluster.nodes[-1], keys, 50_000)
     print(f"  keys: {sum(node.call('DBSIZE') for node in cluster.nodes)}")
+
+
+def checkpoint(cluster: Cluster, keys: int) -> None:
+    def await_writing(wanted: bool) -> float:
+        began = time.monotonic()
+        while bool(glob.glob(os.path.join(cluster.folder, "*", "clusterdir", "temp-base*"))) != wanted:
+            if time.monotonic() > began + PATIENCE_S:
+                raise TimeoutError("no checkpoint begins or ends")
+            time.sleep(0.02)  # one step of a bounded poll
+        return time.monotonic() - began
+    for name, ends_with_one in (("until one begins", True), ("while they are written", False)):
+        with load(cluster, keys, 50_000, 0) as figures:
+            seconds = await_writing(ends_with_one)
+        show(f"  {name}, {seconds:.1f} s", figures)
 
 
 def restart(cluster: Cluster, keys: int) -> None:
@@ -185,7 +201,7 @@ def link(cluster: Cluster, _keys: int) -> None:
 
 
 def main() -> None:
-    plays = {play.__name__: play for play in (wipe, restart, join, clients, cost, large, link)}
+    plays = {play.__name__: play for play in (wipe, checkpoint, restart, join, clients, cost, large, link)}
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("server")
     parser.add_argument("plays", nargs="+", choices=plays, help="one after the other, on the same cluster")

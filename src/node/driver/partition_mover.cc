@@ -127,14 +127,16 @@ void PartitionMover::PublishProgress(MonoUs now) {
   if (const auto line = progress_.Look(moving, sender_->bytes_sent(), now)) {
     Log(LogLevel::kNotice, "Cluster: %s", line->c_str());
   }
-  // A move is not slowed for clients if a copy is missing, or if the log is about to outrun it.
-  const bool is_urgent =
-      context_->shared_state->partitions_lacking > 0 ||
-      context_->shared_state->log_memory_bytes > LogMemoryBound(context_->settings) / 4;
-  pace_.Look({.moves = moving > 0,
-              .bytes_sent = sender_->bytes_sent(),
-              .slowdown_percent = is_urgent ? 0 : context_->settings.cluster.move_slowdown_percent},
-             now);
+  const SharedNodeState& shared = *context_->shared_state;
+  const size_t much_log_bytes = LogMemoryBound(context_->settings) / 4;
+  // A snapshot is in vain if the writes meanwhile do not fit into the log.
+  const bool is_outrun = sender_->PinnedLogBytes() > much_log_bytes;
+  pace_.Look(
+      {.moves = moving > 0 || sender_->busy(),
+       .bytes_sent = sender_->bytes_sent(),
+       .slowdown_percent = is_outrun ? 0 : context_->settings.cluster.move_slowdown_percent,
+       .is_urgent = shared.partitions_lacking > 0 || shared.log_memory_bytes > much_log_bytes},
+      now);
   const uint64_t rate = MoveRate(context_->settings, pace_);
   context_->node->LimitLearners(LearnersFor(rate, context_->node->groups().replicas().size()));
   ClusterMoveView view = progress_.view();

@@ -22,10 +22,8 @@ class Stalls {
   // Longer than the thread sleeps, and shorter than gossip takes to declare it dead.
   static constexpr int64_t kStallUs = 300'000;
 
-  void NoteTurn(MonoUs now) {
-    began_.store(LastBegan(now), std::memory_order_relaxed);
-    turned_.store(now, std::memory_order_release);
-  }
+  // Logs a stall that has just ended, at most one in ten seconds.
+  void NoteTurn(MonoUs now);
   // The node has lost touch with another. If it is cut off, that comes before others declare it dead.
   void NoteCut(MonoUs now) { began_.store(now, std::memory_order_relaxed); }
   // Any thread, also one that wakes before the node's.
@@ -43,6 +41,7 @@ class Stalls {
  private:
   std::atomic<MonoUs> turned_{kNever};
   std::atomic<MonoUs> began_{kNever};
+  MonoUs logs_from_ = kNever;
 };
 
 // Of one shard.

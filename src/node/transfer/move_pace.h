@@ -43,6 +43,8 @@ class MovePace {
  public:
   // The lowest rate that it ever sets.
   static constexpr uint64_t kBytesPerSMin = uint64_t{2} << 20;
+  // An urgent move begins so many times as fast, and keeps so many times that lowest rate.
+  static constexpr uint64_t kUrgentFactor = 4;
 
   explicit MovePace(size_t shard_count) : timers_(shard_count) {}
   WriteTimer& timer(size_t shard) { return timers_[shard]; }
@@ -51,6 +53,7 @@ class MovePace {
     bool moves = false;
     uint64_t bytes_sent = 0;       // since the process began
     int64_t slowdown_percent = 0;  // how much longer writes may take; 0: no limit
+    bool is_urgent = false;        // writes may take some milliseconds longer than that
   };
   // Adjusts the rate; call it ten times a second.
   void Look(const Sight& sight, MonoUs now);
@@ -61,7 +64,7 @@ class MovePace {
   // The mean latency of a write that arrives at a random moment since the last Look; nothing if too
   // few were timed.
   std::optional<double> TakeWaitUs(MonoUs now);
-  void Learn(double wait_us, bool moves);
+  void Learn(double wait_us, const Sight& sight);
 
   std::vector<WriteTimer> timers_;
   std::optional<double> usual_us_;

@@ -86,6 +86,15 @@ bool SnapshotSender::Pins(GroupId group) const {
   return std::ranges::any_of(jobs_, [=](const Job& job) { return job.send.group == group; });
 }
 
+size_t SnapshotSender::PinnedLogBytes() const {
+  size_t bytes = 0;
+  for (const Job& job : jobs_) {
+    if (const Replica* const replica = parts_.groups->Find(job.send.group))
+      bytes += replica->log().size_bytes();
+  }
+  return bytes;
+}
+
 // Returns the leader that asked for the job, and extends its timeout; null if the job is over.
 Replica* SnapshotSender::SenderOf(const Job& job, MonoUs now) const {
   Replica* const replica = parts_.groups->Find(job.send.group);

@@ -62,6 +62,8 @@ class SnapshotSender {
 
   // Whether a receiver will need the group's log entries after its snapshot.
   bool Pins(GroupId group) const;
+  // The size of the logs of all such groups.
+  size_t PinnedLogBytes() const;
   bool busy() const { return !jobs_.empty(); }
   uint64_t bytes_sent() const { return bytes_sent_; }
 

@@ -27,7 +27,7 @@ class PacedNode {
       }
       now_ = end;
       bytes_sent_ += rate / 10;
-      pace_.Look({moves, bytes_sent_, slowdown_percent}, now_);
+      pace_.Look({moves, bytes_sent_, slowdown_percent, is_urgent}, now_);
     }
   }
   uint64_t sent_per_s() const {
@@ -35,6 +35,8 @@ class PacedNode {
                                     : std::min(pace_.bytes_per_s(), 100 * kMebibyte);
   }
   const MovePace& pace() const { return pace_; }
+
+  bool is_urgent = false;
 
  private:
   MovePace pace_{1};
@@ -79,6 +81,15 @@ TEST_CASE("the pace of a move") {
     node.Run(20, false, Always(1000));
     node.Run(10, true, Always(5000));
     CHECK(node.sent_per_s() == MovePace::kBytesPerSMin);
+  }
+  SUBCASE("yields to clients also if a copy is missing, but later and less") {
+    node.is_urgent = true;
+    node.Run(30, true, Always(3000));
+    CHECK(node.sent_per_s() == 100 * kMebibyte);
+    node.Run(5, true, Always(9000));
+    CHECK(node.sent_per_s() == MovePace::kUrgentFactor * MovePace::kBytesPerSMin);
+    node.Run(300, true, Always(9000));
+    CHECK(node.sent_per_s() == 100 * kMebibyte);
   }
   SUBCASE("has no limit while nobody writes, or if none is wanted") {
     node.Run(1, true, Always(0));
