@@ -70,11 +70,14 @@ uint64_t LoadMeter::AvoidableMisses() {
   const uint64_t last_reads =
       read_count - std::min(read_count, std::exchange(read_count_, read_count));
   const CurveTally tally = reads.Tally();
-  const CurvePoint twice = PointOf(tally, kPresentScale + 1);
+  const auto gain_of_twice = [&] {
+    const CurvePoint twice = PointOf(tally, kPresentScale + 1);
+    return twice.hit_ratio - twice.error - PointOf(tally, kPresentScale).hit_ratio;
+  };
   // A tier has no curve: all misses of evicted keys count.
   const double gain = keyspace.tier() != nullptr
                           ? tally.MissesBy(MissCause::kEvicted) / std::max(tally.reads, 1.0)
-                          : twice.hit_ratio - twice.error - PointOf(tally, kPresentScale).hit_ratio;
+                          : gain_of_twice();
   return static_cast<uint64_t>(std::max(gain, 0.0) * static_cast<double>(last_reads));
 }
 
