@@ -350,6 +350,32 @@ class ClusterBackupTest(Backups):
             file.write(first + rest)
         self.assertIn("cut off", self.run_tool("check", self.file, status=1))
 
+    def test_many_small_keys_are_compared_by_their_payloads_whatever_bytes_they_have(self):
+        for odd in ((), (b"", b"\r\n", b"a\r\n$1\r\nb", b"\r\n-ERR", b"\r\n:1", b"{", b"-1")):
+            source, single, cluster = self.node(), self.node(), self.cluster()
+            source.ask("DEBUG", "POPULATE", 2000)
+            for number, text in enumerate((b"plain", *odd)):
+                source.ask("SET", text, text, "PXAT", 4_000_000_000_000 + number)
+                source.ask("HSET", b"hash" + text, text, text)
+            self.run_tool("save", place(source), self.file)
+            for nodes in ([single], cluster.nodes):
+                self.run_tool("restore", self.file, place(nodes[0]))
+                if nodes == [single] and not odd:
+                    self.assertNotIn("cmdstat_get", single.info("commandstats"))
+                copied = {}
+                for node in nodes:
+                    copied.update(dataset.content(Link(node.port), (0,)))
+                self.assertEqual(copied, dataset.content(source.link, (0,)))
+            self.assertEqual(single.ask("PEXPIRETIME", "plain"), 4_000_000_000_000)
+
+    def test_a_target_that_refuses_dump_is_compared_by_other_commands(self):
+        source, target = self.filled(replicas.SERVER), self.node()
+        self.run_tool("save", place(source), self.file)
+        target.ask("ACL", "SETUSER", "default", "-dump")
+        self.run_tool("restore", self.file, place(target))
+        self.assertIn("cmdstat_get", target.info("commandstats"))
+        self.assert_same(source, target)
+
     def test_into_a_cluster(self):
         source = self.node(replicas.PEER)
         for number in range(3000):

@@ -11,9 +11,11 @@ from typing import IO, Callable, Generator
 
 from backup.rdb_stream import BadBackup
 from backup.scratch_server import DAMAGED, ScratchServer, omissions_in
-from copying.link import Address, Link, scan
+from copying.link import Address, Link, pack
+from copying.target import Target
 
 PIECE_BYTES = 16 << 20  # as src/persist/rdb_splitter.h counts them
+BATCH_KEYS_MAX = 2000
 COPY_BYTES = 1 << 20
 REPLAY_MEMORY = "64mb"
 SAVE_S = 24 * 3600
@@ -97,11 +99,15 @@ class Pieces:
             raise BadBackup(f"{DAMAGED}: {lines[-1]}" if status == 1 and lines else f"{self.binary} ends with status {status}")
 
 
-def batches_of(piece: Link, db: int) -> list[list[bytes]]:
-    """Its keys, at most an eighth at a time: copying and comparing hold several copies of each value."""
-    scanned = list(scan(piece, db))
-    most = max(1, sum(map(len, scanned)) // 8)
-    return [keys[start:start + most] for keys in scanned for start in range(0, len(keys), most)]
+def batches_of(piece: Link, db: int, target: Target) -> list[list[bytes]]:
+    """Selects the database, and returns its keys. A batch has one leader at the target, and at most an eighth of the keys:
+    copying and comparing hold several copies of each value."""
+    piece.ask("SELECT", db)
+    lines = piece.ask_unparsed(pack("KEYS", "*")).split(b"\r\n")
+    has_no_line_breaks = len(lines) == 2 * int(lines[0][1:]) + 2
+    keys = lines[2::2] if has_no_line_breaks else piece.ask("KEYS", "*")
+    most = max(1, min(BATCH_KEYS_MAX, len(keys) // 8))
+    return [led[start:start + most] for led in target.by_leader(keys) for start in range(0, len(led), most)]
 
 
 def _copy(source: IO[bytes], path: str, size: int) -> bool:

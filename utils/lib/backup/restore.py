@@ -7,13 +7,14 @@ from contextlib import closing, suppress
 from typing import Callable
 
 from backup import available_keys
+from backup.dumped_keys import NO_DEADLINE, DumpedKeys
 from backup.pieces import Pieces, batches_of
 from backup.survey import Contents, Trial, survey
 from copying.available import Rules, describe_strong, rules_of, write_siblings
 from copying.compare import different
 from copying.copier import Copier
 from copying.definitions import copy_definitions, find_unfit, restore_functions
-from copying.link import Address, Link, ReplyError, databases_of, info_of
+from copying.link import Address, Link, ReplyError, count_keys, info_of
 from copying.migration import count_all
 from copying.ports import nodes_of, with_all_keys, with_database
 from copying.primaries import FAILOVER_S, Place
@@ -112,11 +113,9 @@ class Restore:
     def _copy(self, server: Address, target: Target, show: Callable[[str], None]) -> None:
         with closing(Link(server)) as link:
             copier = Copier(link, target)
-            for db in sorted(databases_of(link)):
-                batches = batches_of(link, db)
-                for keys in batches:
-                    copier.turn(db, keys)
-                copier.flush()
+            for db, (count, without_deadline) in sorted(count_keys(link).items()):
+                batches = batches_of(link, db, target)
+                in_doubt = [keys for keys in batches if not _write(copier, db, keys, count > without_deadline)]
                 while copier.again:
                     show(f", {target.trouble}")
                     time.sleep(RETRY_S)
@@ -125,10 +124,21 @@ class Restore:
                     copier.flush()
                 for (_, key), why in target.refused.items():
                     raise Refusal(f"the target does not take the key {key!r} of database {db}: {why}")
-                for keys in batches:
+                for keys in in_doubt:
                     _compare(copier, db, keys)
-                    self.keys_restored += len(keys)
+                self.keys_restored += sum(map(len, batches))
         show("")
+
+
+def _write(copier: Copier, db: int, keys: list[bytes], has_deadlines: bool) -> bool:
+    """Returns whether the target has shown that it has them all. Those that it has not taken yet are in `copier.again`."""
+    if dumped := DumpedKeys.read(copier.link, db, keys):
+        deadlines = dumped.deadlines_at(copier.link) if has_deadlines else NO_DEADLINE * len(keys)
+        if dumped.write(copier.target, deadlines):
+            return dumped.are_the_same(copier.target, deadlines)
+    copier.turn(db, keys)
+    copier.flush()
+    return False
 
 
 def _compare(copier: Copier, db: int, keys: list[bytes]) -> None:

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from typing import Callable, Sequence
 
 from backup import available_keys
+from backup.dumped_keys import DumpedKeys
 from backup.pieces import Pieces, batches_of
 from copying.available import Rules, Siblings
 from copying.copier import ELSEWHERE, VALUE_BYTES_MAX
@@ -66,10 +67,14 @@ class Trial:
             for db in sorted(databases_of(link)):
                 self.place = with_database(self.place, db)
                 with closing(Target(self.place)) as target:
-                    for keys in batches_of(link, db):
-                        prefixes = self.rules.get(db, ())
-                        available_keys.refuse_unfit(server, db, [key for key in keys if key.startswith(prefixes)])
-                        dumped_bytes += self._offer(link, target, db, [key for key in keys if not key.startswith(prefixes)])
+                    for keys in batches_of(link, db, target):
+                        if prefixes := self.rules.get(db, ()):
+                            available_keys.refuse_unfit(server, db, [key for key in keys if key.startswith(prefixes)])
+                            keys = [key for key in keys if not key.startswith(prefixes)]
+                        if (dumped := DumpedKeys.read(link, db, keys)) and dumped.are_acceptable(target):
+                            dumped_bytes += dumped.least_bytes()
+                        else:
+                            dumped_bytes += self._offer(link, target, db, keys)
             memory = info_of(link, "memory")
         loaded_bytes = sum(int(text.rpartition("bytes=")[2]) for name, text in memory.items() if name.startswith("mem_keys_"))
         self.least_bytes += min(dumped_bytes, loaded_bytes)

@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import re
+import secrets
 import select
 import socket
 import ssl
@@ -102,6 +103,28 @@ class Link:
         packed = list(commands)
         self.send(b"".join(packed))
         return [self.read() for _ in packed]
+
+    def ask_unparsed(self, commands: bytes) -> bytes:
+        """The replies as they came."""
+        mark = secrets.token_hex(16).encode()
+        end = b"$32\r\n%b\r\n" % mark
+        self.send(commands + pack("ECHO", mark))
+        replies = bytearray()
+        while not replies.endswith(end):
+            replies += self.read_some()
+        del replies[-len(end):]
+        return bytes(replies)
+
+    def reads_exactly(self, expected: bytes, count: int) -> bool:
+        """Reads so many replies, and returns whether they are these bytes."""
+        while len(self.buffer) - self.at < len(expected) and expected.startswith(self.buffer[self.at:]):
+            self._receive()
+        if self.buffer.startswith(expected, self.at):
+            self.at += len(expected)
+            return True
+        for _ in range(count):
+            self.read()
+        return False
 
     def has_more(self, wait_s: float = 0) -> bool:
         """Whether the next reply has begun to arrive."""

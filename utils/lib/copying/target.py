@@ -2,7 +2,7 @@
 from __future__ import annotations
 
 import time
-from collections import deque
+from collections import defaultdict, deque
 from contextlib import closing
 from dataclasses import dataclass, field
 from typing import Iterable, Iterator
@@ -111,6 +111,33 @@ class Target:
             self.primaries = None
         return told
 
+    def replies_are(self, expected: bytes, db: int, key: bytes, commands: bytes, count: int) -> bool:
+        """Sends so many commands to the leader of that key, once. Nothing may be under way."""
+        address = None
+        try:
+            address = self.find().leaders[slot_of(key)]
+            return address is not None and self._send_packed(address, db, commands).link.reads_exactly(expected, count)
+        except OSError:
+            if address is not None:
+                self._lose(address)
+            return False
+
+    def by_leader(self, keys: list[bytes]) -> list[list[bytes]]:
+        """Each list is in the order of slots, in which a cluster of Torc writes with half the CPU time."""
+        try:
+            primaries = self.find()
+        except OSError:
+            return [keys]
+        if not primaries.is_cluster:
+            return [keys]
+        by_slot: dict[int, list[bytes]] = defaultdict(list)
+        for key in keys:
+            by_slot[slot_of(key)].append(key)
+        lists: dict[Address | None, list[bytes]] = defaultdict(list)
+        for slot in sorted(by_slot):
+            lists[primaries.leaders[slot]] += by_slot[slot]
+        return list(lists.values())
+
     def remove_refused(self) -> str:
         """Deletes the values that refused keys had before. What kept it from that; empty: nothing."""
         for db in {db for db, _ in self.refused}:
@@ -140,16 +167,18 @@ class Target:
     def _send(self, address: Address, db: int, batch: Commands) -> None:
         keys, packed = [key for key, _ in batch], [command for _, command in batch]
         try:
-            node = self._node(address)
-            if node.db != db:
-                self._select(node, db)
-            node.keys += keys
-            data = b"".join(packed)
-            node.link.socket.settimeout(ANSWER_S + len(data) / ANSWER_BYTES_PER_S)
-            node.link.send(data)
+            self._send_packed(address, db, b"".join(packed)).keys += keys
         except OSError as error:
             self._lose(address)
             self._give_up(keys, f"{address}: {error}")
+
+    def _send_packed(self, address: Address, db: int, data: bytes) -> Node:
+        node = self._node(address)
+        if node.db != db:
+            self._select(node, db)
+        node.link.socket.settimeout(ANSWER_S + len(data) / ANSWER_BYTES_PER_S)
+        node.link.send(data)
+        return node
 
     @staticmethod
     def _select(node: Node, db: int) -> None:
