@@ -12,6 +12,25 @@ from replicas import NodesTest, await_that
 SENTINELS = 3
 
 
+class Sentinel:
+    def __init__(self, binary, primary_port, down_after_ms, failover_timeout_ms):
+        self.directory = tempfile.mkdtemp(prefix="torc-sentinel-")
+        self.port = free_port()
+        path = os.path.join(self.directory, "sentinel.conf")
+        with open(path, "w", encoding="utf8") as file:
+            file.write(f"port {self.port}\nbind 127.0.0.1\ndir {self.directory}\n"
+                       f"sentinel monitor cache 127.0.0.1 {primary_port} 2\n"
+                       f"sentinel down-after-milliseconds cache {down_after_ms}\n"
+                       f"sentinel failover-timeout cache {failover_timeout_ms}\n")
+        with open(os.path.join(self.directory, "log"), "wb") as log:
+            self.process = subprocess.Popen([binary, path, "--sentinel"], stdout=log, stderr=log, cwd=self.directory)
+
+    def end(self):
+        self.process.kill()
+        self.process.wait()
+        shutil.rmtree(self.directory, ignore_errors=True)
+
+
 class SupervisedTest(NodesTest):
     down_after_ms = 3000
     failover_timeout_ms = 4000
@@ -28,22 +47,9 @@ class SupervisedTest(NodesTest):
         return node
 
     def sentinel(self, primary):
-        directory = tempfile.mkdtemp(prefix="torc-sentinel-")
-        self.addCleanup(shutil.rmtree, directory, ignore_errors=True)
-        port = free_port()
-        path = os.path.join(directory, "sentinel.conf")
-        with open(path, "w", encoding="utf8") as file:
-            file.write(f"port {port}\nbind 127.0.0.1\ndir {directory}\n"
-                       f"sentinel monitor cache 127.0.0.1 {primary.port} 2\n"
-                       f"sentinel down-after-milliseconds cache {self.down_after_ms}\n"
-                       f"sentinel failover-timeout cache {self.failover_timeout_ms}\n")
-        with open(os.path.join(directory, "log"), "wb") as log:
-            process = subprocess.Popen([replicas.PEER, path, "--sentinel"], stdout=log, stderr=log, cwd=directory)
-
-        def end():
-            process.kill()
-            process.wait()
-        self.addCleanup(end)
+        sentinel = Sentinel(replicas.PEER, primary.port, self.down_after_ms, self.failover_timeout_ms)
+        self.addCleanup(sentinel.end)
+        port = sentinel.port
 
         def answers():
             try:

@@ -17,7 +17,10 @@ endif()
 add_executable(cluster_load cluster_load.cc probe.cc)
 target_link_libraries(cluster_load PRIVATE torc_bench_net torc_resp)
 
-add_custom_target(bench_tools DEPENDS bare_responder load cluster_load hitratio)
+add_executable(availability_load availability_load.cc)
+target_link_libraries(availability_load PRIVATE torc_bench_net torc_resp)
+
+add_custom_target(bench_tools DEPENDS bare_responder load cluster_load availability_load hitratio)
 
 # `ctest --test-dir build/bench/utils/bench`: the tools counted against a real redis-server.
 enable_testing()

@@ -1,11 +1,11 @@
 // A cluster client that offers SETs and GETs at a fixed rate, follows MOVED, and goes on
 // when a node is gone. cluster_loads.py drives it.
 //
-//   cluster_load KEYS SETS GETS SECONDS [slots:FIRST:LAST:PORT ...] [probe:PORT:PID ...]
-//                [host:PORT:ADDRESS ...]
+//   cluster_load KEYS SETS GETS SECONDS [slots:FIRST:LAST:PORT ...] [probe:PORT:PID[:EVERY-MS] ...]
+//                [host:PORT:ADDRESS ...] [value:BYTES]
 //
 // SETS and GETS are per second, of random keys; with both 0 each key is written once, as fast as it
-// goes. It ends after SECONDS or when its standard input does, and prints one line of JSON; an empty
+// goes, and with no keys only the probes run. It ends after SECONDS or when its standard input does, and prints one line of JSON; an empty
 // one when it begins. What is due in a millisecond goes to each node in one batch, on a connection
 // that awaits nothing. Nodes are on loopback, unless `host` says where.
 
@@ -112,6 +112,7 @@ class ClusterLoad {
   // Not poll: connections that were opened during a stall would cost in each turn after it.
   int epoll_ = epoll_create1(0);
   Rng rng_{1};
+  size_t value_bytes_ = 64;
   std::vector<Request> due_;
   std::list<NodeConnection> connections_;
   std::list<Probe> probes_;
@@ -126,12 +127,17 @@ class ClusterLoad {
 
 void ClusterLoad::Configure(std::string_view argument) {
   const auto words = Split(argument, ':');
-  if (words.size() == 3 && words[0] == "probe") {
+  if ((words.size() == 3 || words.size() == 4) && words[0] == "probe") {
     Address address;
     address.port = static_cast<uint16_t>(NumberOf(words[1]));
-    probes_.emplace_back(address, static_cast<int>(NumberOf(words[2])), kMillisecondNs);
+    probes_.emplace_back(address, static_cast<int>(NumberOf(words[2])),
+                         (words.size() == 4 ? NumberOf(words[3]) : 1) * kMillisecondNs);
     probes_.back().CountOnlyHome();
     probe_threads_.emplace_back(RunProbe, &probes_.back());
+    return;
+  }
+  if (words.size() == 2 && words[0] == "value") {
+    value_bytes_ = NumberOf(words[1]);
     return;
   }
   if (words.size() == 3 && words[0] == "host") {
@@ -175,7 +181,8 @@ NodeConnection* ClusterLoad::ConnectionTo(uint16_t port) {
 }
 
 void ClusterLoad::SendDue() {
-  const std::string value = "\r\n$64\r\n" + std::string(64, 'v');
+  const std::string value =
+      "\r\n$" + std::to_string(value_bytes_) + "\r\n" + std::string(value_bytes_, 'v');
   std::map<uint16_t, std::pair<NodeConnection*, std::string>> batches;
   for (Request& request : std::exchange(due_, {})) {
     const std::string key = KeyText(request.key);
@@ -290,6 +297,7 @@ int RunClusterLoad(const std::vector<std::string_view>& arguments) {
   std::puts("");
   std::fflush(stdout);
   const uint64_t began_ns = ClockNs(CLOCK_MONOTONIC);
+  const uint64_t turn_ns = keys == 0 ? 100 * kMillisecondNs : kMillisecondNs;
   const uint64_t end_ns = began_ns + NumberOf(arguments[3]) * 1000 * kMillisecondNs;
   Rng rng(began_ns);
   uint64_t offered = 0;
@@ -302,8 +310,8 @@ int RunClusterLoad(const std::vector<std::string_view>& arguments) {
       load.Offer(
           {rate == 0 ? offered : rng.Below(keys), rate == 0 || rng.Below(rate) < sets, now_ns});
     }
-    offers &= load.Turn(kMillisecondNs - (now_ns - began_ns) % kMillisecondNs);
-    offers &= rate > 0 || offered < keys;
+    offers &= load.Turn(turn_ns - (now_ns - began_ns) % turn_ns);
+    offers &= rate > 0 || keys == 0 || offered < keys;
   }
   load.Print();
   return load.open() == 0 ? 0 : 1;

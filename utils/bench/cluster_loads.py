@@ -16,27 +16,27 @@ SECONDS_MAX = 7200
 SHARE = float(os.environ.get("TORC_LOAD_SHARE", 1))  # of each rate: for a machine that the whole would saturate
 
 
-def start(target: Cluster | Node, keys: int, sets: int, gets: int, probed: Sequence[Node]) -> subprocess.Popen[bytes]:
+def start(target: Cluster | Node, keys: int, sets: int, gets: int, arguments: Sequence[str]) -> subprocess.Popen[bytes]:
     ranges = target.running()[0].call("CLUSTER", "SLOTS") if isinstance(target, Cluster) else [(0, 16383, ("", target.port))]
     slots = [f"slots:{first}:{last}:{node[1]}" for first, last, node in ranges]
-    probes = [f"probe:{node.port}:{node.process.pid}" for node in probed]
     hosts = [f"host:{port}:{address}" for port, address in ADDRESSES.items()]
     numbers = (keys, math.ceil(sets * SHARE), math.ceil(gets * SHARE), SECONDS_MAX)
-    return subprocess.Popen([PROGRAM, *map(str, numbers), *slots, *probes, *hosts], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+    return subprocess.Popen([PROGRAM, *map(str, numbers), *slots, *arguments, *hosts], stdin=subprocess.PIPE, stdout=subprocess.PIPE)
 
 
-def fill(target: Cluster | Node, keys: int) -> None:
-    """Keys of 16 bytes with values of 64."""
-    with start(target, keys, 0, 0, ()) as process:
+def fill(target: Cluster | Node, keys: int, value_bytes: int = 64) -> None:
+    """Keys of 16 bytes."""
+    with start(target, keys, 0, 0, [f"value:{value_bytes}"]) as process:
         if process.wait() != 0 or json.loads(process.communicate()[0])["errors"] > 0:
             raise RuntimeError("not all keys were taken")
 
 
 @contextlib.contextmanager
-def load(target: Cluster | Node, keys: int, sets: int, gets: int, probed: Sequence[Node] = ()) -> Iterator[dict[str, float]]:
+def load(target: Cluster | Node, keys: int, sets: int, gets: int, probed: Sequence[Node] = (),
+         probe_ms: int = 1) -> Iterator[dict[str, float]]:
     """So many requests a second while the block runs; behind it the dictionary has their figures."""
     figures: dict[str, float] = {}
-    with start(target, keys, sets, gets, probed) as process:
+    with start(target, keys, sets, gets, [f"probe:{node.port}:{node.process.pid}:{probe_ms}" for node in probed]) as process:
         try:
             assert process.stdout is not None
             os.read(process.stdout.fileno(), 1)  # its probes are in place

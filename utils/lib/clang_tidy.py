@@ -54,8 +54,8 @@ class Linter:
         return sorted(groups, key=len, reverse=True)
 
     def flags(self, file: str) -> list[str]:
-        """Those of the nearest file that is compiled. The public headers are the engine's."""
-        file = file.replace("include/torc/", "src/engine/")
+        """Those of the nearest file that is compiled. The public headers are the engine's, and benchmarks use its rooms."""
+        file = re.sub("^(include/torc|utils/bench)/", "src/engine/", file)
         nearest = max(self.commands, key=lambda other: len(os.path.commonprefix([other, file])))
         words = shlex.split(self.commands[nearest])
         return [word for word in words[1:words.index("-o")] if word != "-Werror"]
