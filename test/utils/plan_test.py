@@ -29,6 +29,12 @@ class Plan(unittest.TestCase):
             load = plan.Load(1, 1, 1, 1, reads, pipeline, 3)
             self.assertAlmostEqual(load.cpu_us() / measured, 1, delta=0.05)
 
+    def test_a_string_takes_what_was_measured(self):
+        """From conf/manual/SIZING.md, utils/bench/MANY_KEYS.md and utils/bench/CLUSTER.md."""
+        for key_and_value, measured in ((24, 42.7), (80, 108), (112, 137), (1012, 1032)):
+            self.assertAlmostEqual(plan.string_bytes(key_and_value) / measured, 1, delta=0.02)
+        self.assertRegex(ask("--keys", "1e9", "--ops", "1e6", "--nodes", "10")[1], r"3 min to restart .* 3\.\d h to restore")
+
     def test_more_of_anything_takes_no_fewer_nodes(self):
         def smallest(**more):
             words = {"keys": "1e9", "ops": "1e6", "memory": "64gb", "cores": "4", **more}
