@@ -212,8 +212,8 @@ class Tier(server_in_folder.FolderTest):
         for first in range(0, 6000, 100):
             link.send(*(("HSET", f"doc:{i}", "t", ",".join(f"tag{i}x{j}" for j in range(30))) for i in range(first, first + 100)))
             self.assertEqual([link.read_item() for _ in range(100)], [1] * 100)
+        await_that(lambda: int(info_of(link)["evicted_keys"]) > 0, self.told)  # it may begin only after the last write
         await_that(lambda: int(info_of(link)["used_memory"]) < 10.5 * (1 << 20), self.told)
-        self.assertGreater(int(info_of(link)["evicted_keys"]), 0)
         await_that(lambda: link.call("FT.SEARCH", "ix", "*", "LIMIT", 0, 0) == [link.call("DBSIZE")], self.told)
         self.assertGreater(link.call("DBSIZE"), 300)
 
