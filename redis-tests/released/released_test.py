@@ -372,6 +372,8 @@ def forms_of(folder):
             with open(os.path.join(path, name), "rb") as file:
                 content = file.read()
             forms.update(match.decode() for match in re.findall(rb"\A(?:(?:REDIS|VALKEY)\d+|TORCENC\d|TORCBAK\d)", content))
+            if name == SEALED or content.startswith(b"TORCENC"):
+                continue  # the rest is random, and now and then looks like a field
             forms.update(match.decode() for match in re.findall(rb"^#TORC:H \d+|^#TORC:\w", content, re.MULTILINE))
             forms.update("field " + match.decode() for match in re.findall(rb"\xfa[\x01-\x3f]([a-z-]{4,40})", content))
             forms.update("log " + match.decode() for match in re.findall(rb"\r\n(select)\r\n", content, re.IGNORECASE))
