@@ -275,7 +275,12 @@ class Tier(server_in_folder.FolderTest):
         copy = Client(replica.port, 60)
         self.addCleanup(copy.close)
         await_that(lambda: info_of(copy, "replication")["master_link_status"] == "up", self.told)
-        fill(link, KEYS, SIZE, version=1)
+        # It falls behind by more than its memory.
+        replica.process.send_signal(signal.SIGSTOP)
+        try:
+            fill(link, KEYS, SIZE, version=1)
+        finally:
+            replica.process.send_signal(signal.SIGCONT)
         self.assertEqual(link.call("WAIT", 1, 30_000), 1)
         self.assertLess(int(info_of(copy, "memory")["used_memory"]), 1.5 * MEMORY)
         self.assertLess(int(info_of(copy, "tier")["tier_blocking_reads"]), len(KEYS) / 10)

@@ -13,6 +13,7 @@
 #include "command/tier/readiness.h"
 #include "host/machine_memory.h"
 #include "resp/resp_text.h"
+#include "store/eviction.h"
 #include "store/tier/keyspace_tier.h"
 
 namespace torc {
@@ -20,8 +21,6 @@ namespace {
 
 constexpr int64_t kNsPerS = 1000 * kNsPerMs;
 constexpr size_t kReadBytes = size_t{64} << 10;
-// Read ahead of what was carried out.
-constexpr size_t kUnappliedBytesMax = size_t{16} << 20;
 constexpr size_t kLineBytesMax = 1024;
 constexpr size_t kBatchCommands = 64;
 // Others wait for a step.
@@ -30,6 +29,15 @@ constexpr const char* kCopyName = "temp-primary.rdb";
 // The Valkey whose RDB format (kRdbVersionValkey) is read here. To a replica that names none, a
 // Valkey gives no copy once a hash field has a TTL.
 constexpr std::string_view kValkeyVersionRead = "9.0.0";
+
+// How far the link reads ahead of what was carried out. With a disk tier these bytes take the place
+// of keys, even of those that were just fetched for the next commands.
+size_t UnappliedBytesMax(const Services& services) {
+  constexpr size_t kBytesMax = size_t{16} << 20;
+  const size_t limit_bytes = services.eviction->budget().limit_bytes();
+  if (services.keyspace->tier() == nullptr || limit_bytes == 0) return kBytesMax;
+  return std::clamp(limit_bytes / 64, kReadBytes, kBytesMax);
+}
 
 // Returns where a command of the batch begins in the bytes that it was parsed from.
 size_t StartOfCommand(std::string_view bytes, const RequestBatch& batch, size_t index,
@@ -123,9 +131,10 @@ void PrimaryLink::OnSecured() {
 }
 
 size_t PrimaryLink::TurnBytesMax() {
+  const size_t bytes_max = UnappliedBytesMax(parts_.shard->services());
   // A command that is larger must be whole before it can be carried out.
-  const bool is_behind = input_.size() > kUnappliedBytesMax && parser_.idle();
-  return is_behind ? 0 : kUnappliedBytesMax;
+  const bool is_behind = input_.size() > bytes_max && parser_.idle();
+  return is_behind ? 0 : bytes_max;
 }
 
 std::span<char> PrimaryLink::ReadTarget() {
@@ -547,48 +556,6 @@ void PrimaryLink::EveryTick() {
     return Lose("connecting takes longer than repl-timeout");
   }
   if (phase_ == Phase::kFollows && now_ns - spoke_ns_ >= kNsPerS) Acknowledge();
-}
-
-// --- What is told of it
-
-std::string_view PrimaryLink::StateName() const {
-  switch (phase_) {
-    case Phase::kRests:
-      return "connect";
-    case Phase::kConnects:
-      return "connecting";
-    case Phase::kGreets:
-      return "handshake";
-    case Phase::kFollows:
-      return "connected";
-    default:
-      return "sync";
-  }
-}
-
-void PrimaryLink::WriteInfo(InfoWriter& out) const {
-  const int64_t now_ns = NowNs();
-  out.Field("master_host", host_);
-  out.Field("master_port", port_);
-  out.Field("master_link_status", follows() ? "up" : "down");
-  out.Field("master_last_io_seconds_ago", follows() ? (now_ns - heard_ns_) / kNsPerS : int64_t{-1});
-  const bool copies =
-      phase_ == Phase::kAwaitsCopy || phase_ == Phase::kGetsCopy || phase_ == Phase::kLoads;
-  out.Field("master_sync_in_progress", copies ? 1 : 0);
-  out.Field("slave_read_repl_offset", parts_.stream->end() + input_.size() + unfinished_.size());
-  out.Field("slave_repl_offset", parts_.stream->end());
-  if (copies) {
-    const uint64_t total = receiver_ == nullptr ? 0 : receiver_->total_bytes();
-    const uint64_t read = receiver_ == nullptr ? 0 : receiver_->received_bytes();
-    out.Field("master_sync_total_bytes", total);
-    out.Field("master_sync_read_bytes", read);
-    out.Field("master_sync_left_bytes",
-              total == 0 ? int64_t{-1} : static_cast<int64_t>(total - read));
-    out.Decimal("master_sync_perc", 100 * Ratio(read, total));
-    out.Field("master_sync_last_io_seconds_ago", (now_ns - heard_ns_) / kNsPerS);
-  }
-  if (phase_ == Phase::kGetsCopy) out.Field("progress_copy_in", CopyProgress().InfoValue());
-  if (!follows()) out.Field("master_link_down_since_seconds", (now_ns - lost_ns_) / kNsPerS);
 }
 
 }  // namespace torc
