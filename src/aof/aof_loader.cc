@@ -64,6 +64,8 @@ AofLoader::~AofLoader() = default;
 
 AofLoader::Step AofLoader::Next() {
   for (int i = 0; i < kBatchesPerSlice; ++i) {
+    if (sizing_.has_work()) sizing_.Step();
+    if (sizing_.has_work()) break;
     if (file_ == nullptr) {
       if (current_ == paths_.size()) return Step::kDone;
       status_ = OpenNext();
@@ -71,6 +73,7 @@ AofLoader::Step AofLoader::Next() {
       status_ = snapshot_ != nullptr ? SnapshotSlice() : Slice();
     }
     if (!status_.ok()) return Step::kFailed;
+    if (snapshot_ != nullptr && snapshot_->loader->is_making_room()) break;
   }
   log_.Note("Loading DB in memory", progress_.At(shard_->clock().MonoNs()));
   return Step::kMore;
@@ -223,7 +226,7 @@ void AofLoader::MakeRoom() {
   made_room_ = true;
   const double factor = 1 + to_come / static_cast<double>(keys);
   for (Keyspace* shard : shard_->services().process->dataset->shards())
-    shard->partitions().ReserveTimes(factor);
+    sizing_.ReserveTimes(shard, factor);
 }
 
 Status AofLoader::Refuse(Argv argv) {
@@ -290,8 +293,7 @@ Status AofLoader::FinishFile() {
   file_.reset();
   ++current_;
   if (std::exchange(made_room_, false)) {
-    for (Keyspace* shard : shard_->services().process->dataset->shards())
-      shard->partitions().TrimTables();
+    for (Keyspace* shard : shard_->services().process->dataset->shards()) sizing_.Trim(shard);
   }
   if (current_ == paths_.size() && errors_ > kErrorsToldMax) {
     Log(LogLevel::kWarning,

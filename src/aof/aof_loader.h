@@ -19,6 +19,7 @@
 #include "persist/rdb_loader.h"
 #include "persist/rdb_reader.h"
 #include "resp/request_batch.h"
+#include "store/table_sizing.h"
 #include "torc/env.h"
 
 namespace torc {
@@ -108,6 +109,7 @@ class AofLoader {
   uint64_t judged_bytes_ = 0;
   size_t judged_keys_ = 0;
   bool made_room_ = false;
+  TableSizing sizing_;
   ProgressLog log_;
 };
 

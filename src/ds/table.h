@@ -163,9 +163,15 @@ class Table : private TableCore {
   }
 
   // Makes room for so many entries at once; moves those that are there about three times.
-  void Reserve(size_t count) { TableCore::Reserve(count, Ops()); }
-  // Gives back what was reserved for entries that never came.
-  void Trim() { TableCore::Trim(Ops()); }
+  void Reserve(size_t count) {
+    for (uint64_t hash = ReserveAt(0, count); hash != 0;) hash = ReserveAt(hash, count);
+  }
+  // The same for one segment. Begin at hash 0, and go on at the result until that is 0.
+  uint64_t ReserveAt(uint64_t hash, size_t count) {
+    return TableCore::ReserveAt(hash, count, Ops());
+  }
+  // Gives back what was reserved for entries that never came, in the same way.
+  uint64_t TrimAt(uint64_t hash) { return TableCore::TrimAt(hash, Ops()); }
   // Adds an entry that is known to be absent.
   Slot Insert(uint64_t hash, Entry* entry) {
     TORC_DCHECK(drained_ == 0, "a table that is being drained takes nothing");

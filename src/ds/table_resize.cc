@@ -116,43 +116,30 @@ void TableCore::Split(TableSegment* old, uint32_t least_buckets, const TableEntr
   Retire(old);
 }
 
-// In the order of hashes. `change` may replace the segment it is given by larger or smaller ones.
-template <class Change>
-void TableCore::ForEachSegment(Change&& change) {
-  uint64_t hash = 0;
-  do {
-    TableSegment* const segment = SegmentOf(hash);
-    hash = segment->last_hash() + 1;
-    change(segment);
-  } while (hash != 0);
-}
-
-void TableCore::Reserve(size_t count, const TableEntryOps& ops) {
+uint64_t TableCore::ReserveAt(uint64_t hash, size_t count, const TableEntryOps& ops) {
   // Segments differ by chance: this leaves all but few of them below what would make them grow.
   constexpr size_t kSegmentEntries = 300;
-  if (count <= size_) return;
+  if (count <= size_) return 0;
   int depth = 0;
   while (depth < kTableDepthMax && count >> depth > kSegmentEntries) ++depth;
   const uint32_t bucket_count = TableSegment::BucketsFor((count >> depth) + 1, depth);
-  if (SegmentOf(0) == TableSegment::Empty()) {
+  if (SegmentOf(hash) == TableSegment::Empty()) {
     Publish(NewSegment(TableSegment::BucketsFor(1, 0), 0, 0));
   }
-  for (int d = 0; d < depth; ++d) {
-    ForEachSegment([&](TableSegment* segment) {
-      if (segment->depth <= d) Split(segment, d + 1 == depth ? bucket_count : 1, ops);
-    });
-  }
-  ForEachSegment([&](TableSegment* segment) {
-    if (segment->bucket_count < bucket_count && segment->depth <= depth) {
-      Rebuild(segment, bucket_count, ops);
-    }
-  });
+  TableSegment* segment = SegmentOf(hash);
+  for (; segment->depth < depth; segment = SegmentOf(hash))
+    Split(segment, segment->depth + 1 == depth ? bucket_count : 1, ops);
+  const uint64_t next_hash = segment->last_hash() + 1;
+  if (segment->bucket_count < bucket_count && segment->depth == depth)
+    Rebuild(segment, bucket_count, ops);
+  return next_hash;
 }
 
-void TableCore::Trim(const TableEntryOps& ops) {
-  ForEachSegment([&](TableSegment* segment) {
-    if (segment->count < segment->count_min) Shrink(segment->prefix, ops);
-  });
+uint64_t TableCore::TrimAt(uint64_t hash, const TableEntryOps& ops) {
+  const TableSegment* const segment = SegmentOf(hash);
+  const uint64_t next_hash = segment->last_hash() + 1;
+  if (segment->count < segment->count_min) Shrink(segment->prefix, ops);
+  return next_hash;
 }
 
 TableSegment* TableCore::Grow(uint64_t hash, const TableEntryOps& ops) {

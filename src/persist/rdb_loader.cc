@@ -151,7 +151,11 @@ bool RdbLoader::ReadMagic() {
 bool RdbLoader::Step(size_t keys_max) {
   if (!begun_ && !ReadMagic()) return false;
   const uint64_t until = stats_.keys_loaded + stats_.keys_expired + keys_max;
-  while (!done_ && reader_->ok() && stats_.keys_loaded + stats_.keys_expired < until) ReadOne();
+  while (!done_ && reader_->ok() && stats_.keys_loaded + stats_.keys_expired < until) {
+    if (sizing_.has_work()) sizing_.Step();
+    if (sizing_.has_work()) break;
+    ReadOne();
+  }
   return !done_ && reader_->ok();
 }
 
@@ -239,7 +243,7 @@ void RdbLoader::ReserveTables() {
   const uint64_t each = keys / static_cast<uint64_t>(partition_count);
   for (int i = 0; reader_->ok() && each > 0 && i < partition_count; ++i) {
     const PartitionId partition(static_cast<uint16_t>(i));
-    owner_of_(partition).partitions().Reserve(db_, partition, static_cast<size_t>(each));
+    sizing_.Reserve(&owner_of_(partition), db_, partition, static_cast<size_t>(each));
   }
 }
 

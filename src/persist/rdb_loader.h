@@ -22,6 +22,7 @@
 #include "persist/rdb_modules.h"
 #include "persist/rdb_reader.h"
 #include "store/keyspace.h"
+#include "store/table_sizing.h"
 #include "torc/status.h"
 
 namespace torc {
@@ -76,8 +77,10 @@ class RdbLoader {
   RdbLoader(const RdbLoader&) = delete;
   RdbLoader& operator=(const RdbLoader&) = delete;
 
-  // Loads about `keys_max` more keys. False at the end or at an error: ask status().
+  // Loads about `keys_max` more keys, or makes some room for them. False at the end or at an error:
+  // ask status().
   bool Step(size_t keys_max);
+  bool is_making_room() const { return sizing_.has_work(); }
   // Ok, or what is wrong with the input and at which offset. What follows the end of the snapshot
   // is nothing to the loader: the reader has it.
   const Status& status() const { return reader_->status(); }
@@ -125,6 +128,7 @@ class RdbLoader {
   int64_t idle_s_ = -1;  // -1: not told
   int frequency_ = -1;
   uint64_t keys_reserved_ = 0;  // in all databases
+  TableSizing sizing_;
   bool begun_ = false;
   bool done_ = false;
   std::string key_;

@@ -108,27 +108,8 @@ void KeyspacePartitions::Swap(DbIndex a, DbIndex b, PartitionId partition) {
   if (keyspace_->undo_log_ != nullptr) keyspace_->undo_log_->AddSwap(a, b, partition);
 }
 
-void KeyspacePartitions::Reserve(DbIndex db, PartitionId partition, size_t key_count) {
-  if (keyspace_->tier_ != nullptr) return;  // most keys may go to disk
-  EntryTable& table = keyspace_->GetOrMake(db).tables[partition.value()];
-  if (table.empty()) table.Reserve(key_count);
-}
-
-void KeyspacePartitions::ReserveTimes(double factor) {
-  if (keyspace_->tier_ != nullptr) return;
-  for (const auto& database : keyspace_->databases_) {
-    if (database == nullptr) continue;
-    for (EntryTable& table : database->tables) {
-      table.Reserve(static_cast<size_t>(static_cast<double>(table.size()) * factor));
-    }
-  }
-}
-
-void KeyspacePartitions::TrimTables() {
-  for (const auto& database : keyspace_->databases_) {
-    if (database == nullptr) continue;
-    for (EntryTable& table : database->tables) table.Trim();
-  }
+EntryTable& KeyspacePartitions::TableToSize(DbIndex db, PartitionId partition) {
+  return keyspace_->GetOrMake(db).tables[partition.value()];
 }
 
 uint64_t KeyspacePartitions::ScanPartition(DbIndex db, PartitionId partition, uint64_t position,

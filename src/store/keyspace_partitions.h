@@ -47,12 +47,8 @@ class KeyspacePartitions {
   uint64_t flush_count() const { return flush_count_; }
   void NoteFlush() { ++flush_count_; }
 
-  // For bulk loads. ReserveTimes makes room in all partitions for `factor` times their current keys
-  // (slow, meant for start-up); TrimTables releases the room that was not needed.
-  void ReserveTimes(double factor);
-  void TrimTables();
-  // Makes room in an empty partition, ahead of many calls to Adopt.
-  void Reserve(DbIndex db, PartitionId partition, size_t key_count);
+  // For TableSizing, which adds and removes no key. Makes the database if there is none.
+  EntryTable& TableToSize(DbIndex db, PartitionId partition);
   // Prefetches the memory that Adopt will write.
   void PrefetchAdopt(DbIndex db, const KeyRef& key) const;
 

@@ -141,7 +141,7 @@ TEST_CASE("room can be made for entries that come to others, and what never come
     for (uint64_t number = 1; number <= 4 * count; ++number) CHECK(Find(table, number));
     table.Reserve(40 * count);
     CHECK(table.size_bytes() > 2 * reserved_bytes);
-    table.Trim();
+    for (uint64_t hash = table.TrimAt(0); hash != 0;) hash = table.TrimAt(hash);
     table.CheckInvariants();
     CHECK(static_cast<double>(table.size_bytes()) < 6 * static_cast<double>(grown_bytes) + 1000);
     for (uint64_t number = 1; number <= 4 * count; ++number) CHECK(Find(table, number));
