@@ -77,15 +77,17 @@ class BusyCache(PoolCase):
         for number in range(200):
             link.call("SET", f"large:{number}", os.urandom(200_000))
 
-        def is_paced():
+        def is_paced(moved_before):
             figures = sender.figures()
-            return figures["cluster_partitions_lacking_copies"] != "0" and figures["cluster_move_bytes_per_second_max"] != "0"
+            return (figures["cluster_partitions_lacking_copies"] != "0" and figures["cluster_stats_bytes_moved"] != moved_before
+                    and figures["cluster_move_bytes_per_second_max"] != "0")
 
         def refills_paced():
+            moved_before = sender.figures()["cluster_stats_bytes_moved"]
             node.kill()
             node.start()
             self.cluster.wait_up()
-            self.until(lambda: paced.append(is_paced()) or paced[-1] or self.cluster.is_placed(), 60)
+            self.until(lambda: paced.append(is_paced(moved_before)) or paced[-1] or self.cluster.is_placed(), 60)
             self.cluster.wait_placed()
             return paced[-1]
         paced = []

@@ -17,6 +17,7 @@
 #include "base/text.h"
 #include "resp/resp_text.h"
 #include "support/fake_clock.h"
+#include "support/poll.h"
 
 namespace torc {
 namespace {
@@ -215,8 +216,9 @@ TEST_CASE("what a full disk did not take is reached when there is room again") {
   Log log(FsyncPolicy::kEverySecond, 1);
   log.file().SetFull(true);
   const uint64_t position = log.HandOver(0, "word");
+  // If the log's thread holds the writer just now, the write is left to it.
+  CHECK(testing::PollUntil(10'000, [&] { return log.thread().state() == AofState::kFull; }));
   CHECK(log.thread().reached() < position);
-  CHECK(log.thread().state() == AofState::kFull);
   log.file().SetFull(false);
   log.AwaitReached(0, position);
   CHECK(log.file().text().find("word") != std::string::npos);
