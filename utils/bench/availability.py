@@ -19,8 +19,9 @@ import time
 from dataclasses import dataclass
 from typing import Iterator, NamedTuple
 
-from availability_caches import Cache, Route, SentinelCache, TorcCache, ValkeyClusterCache, until
+from availability_caches import Cache, Route, SentinelCache, TorcCache, ValkeyClusterCache
 from cluster_loads import PROGRAM
+from waiting import until
 
 from cluster_under_test import ReplyError
 

@@ -4,12 +4,13 @@ import os
 import random
 import signal
 import time
-from typing import Any, Callable, Sequence
+from typing import Any, Sequence
 
 from cluster_loads import ROOT
+from waiting import drain, until
 
 import replicas
-from cluster_under_test import Client, ReplyError
+from cluster_under_test import Client
 from free_ports import node_port
 from probes import open_probes, says_yes
 from redis_cluster import RedisCluster
@@ -30,18 +31,6 @@ def ask(port: int, *words: object) -> Any:
         return link.call(*words)
     finally:
         link.close()
-
-
-def until(condition: Callable[[], object], what: str) -> None:
-    end = time.monotonic() + PATIENCE_S
-    while time.monotonic() < end:
-        try:
-            if condition():
-                return
-        except (OSError, ReplyError):
-            pass
-        time.sleep(0.1)  # one step of a bounded poll
-    raise TimeoutError(f"it never came: {what}")
 
 
 class Cache(abc.ABC):
@@ -133,8 +122,7 @@ class TorcCache(Cache):
 
     def drain(self) -> None:
         node = self.nodes.pop()
-        node.call("CLUSTER", "DRAIN")
-        until(lambda: "may be stopped" in node.log(), "the drain's end")
+        drain(node)
         node.kill(signal.SIGTERM)
         self.cluster.wait_placed(PATIENCE_S)
 

@@ -28,6 +28,8 @@ from typing import Any, Callable
 
 from cluster_footprint import SETTLE_S, resident_mb
 
+import waiting
+
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "redis-tests", "support"))
 from cache_load import MB, Pipelines, UsedMemory, key_count, peak_resident_bytes, run_all  # noqa: E402
 from cache_load import slot_of, used_bytes, write  # noqa: E402
@@ -82,12 +84,7 @@ class Run:
         return node
 
     def drain(self, node: Node) -> None:
-        node.call("CLUSTER", "DRAIN")
-        end = time.monotonic() + PATIENCE_S
-        while "has left the cluster: it may be stopped" not in node.log():
-            if time.monotonic() > end:
-                raise TimeoutError("the node is not drained\n" + self.cluster.logs())
-            time.sleep(0.1)  # one step of a bounded poll
+        waiting.drain(node)
         node.kill()
 
 

@@ -10,34 +10,27 @@ cluster_load of the preset bench.
 """
 import argparse
 import contextlib
+import functools
 import os
 import resource
 import signal
 import subprocess
 import sys
 import time
-from typing import Callable, Iterator, Sequence
+from typing import Iterator, Sequence
 
+import waiting
 from cluster_cost import cpu_s
 from cluster_loads import ROOT, fill, load
 
 from cache_load import key_count, peak_resident_bytes, used_bytes
-from cluster_under_test import Cluster, Node, ReplyError
+from cluster_under_test import Cluster, Node
 
 PATIENCE_S = 3600
 IDLE_BYTES = 20 << 20
 VALUE_BYTES = 8
 PROBE_MS = 5  # a pause may be so much longer than it is found
-
-
-def until(condition: Callable[[], object]) -> None:
-    end = time.monotonic() + PATIENCE_S
-    while time.monotonic() < end:
-        with contextlib.suppress(OSError, ReplyError):
-            if condition():
-                return
-        time.sleep(0.1)  # one step of a bounded poll
-    raise TimeoutError("a step does not end")
+until = functools.partial(waiting.until, what="the end of a step", seconds=PATIENCE_S)
 
 
 class Run:

@@ -79,7 +79,7 @@ class ScanLimit {
   // A step with a hint passes some hundred keys, which would overshoot a small COUNT.
   ScanHint hint() const {
     constexpr int64_t kSmallCountMax = 256;
-    return {seen_ < std::min(options_->count, kSmallCountMax) ? "" : GlobPrefix(options_->pattern)};
+    return {seen_ < std::min(options_->count, kSmallCountMax) ? "" : prefix_};
   }
   bool AllowsStep(uint64_t partition, uint64_t position) {
     if (seen_ < options_->count && steps_left_-- > 0) return true;
@@ -96,6 +96,7 @@ class ScanLimit {
   const CommandContext* context_;
   const ScanOptions* options_;
   const Met* met_;
+  std::string_view prefix_ = GlobPrefix(options_->pattern);
   int64_t seen_ = 0;
   int64_t steps_left_;
   std::optional<int64_t> end_ns_;

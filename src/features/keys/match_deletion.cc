@@ -127,7 +127,7 @@ size_t MatchDeletion::KeptForLater() const {
                              found_.begin());
 }
 
-void MatchDeletion::ChooseNext(const Session& client) {
+bool MatchDeletion::ChooseUnlink(const Session& client) {
   command_ = unlink_;
   args_ = {"UNLINK"};
   size_t bytes = 0;
@@ -141,8 +141,13 @@ void MatchDeletion::ChooseNext(const Session& client) {
     }
     found_.pop_back();
   }
-  if (args_.size() > 1) return;
-  if (!found_.empty()) return ChooseNext(client);
+  return args_.size() > 1;
+}
+
+void MatchDeletion::ChooseNext(const Session& client) {
+  while (!found_.empty()) {
+    if (ChooseUnlink(client)) return;
+  }
   if (!cursor_.has_value() && db_ != last_db_) {
     db_ = DbIndex(db_.value() + 1);
     cursor_ = "0";

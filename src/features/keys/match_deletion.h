@@ -43,6 +43,8 @@ class MatchDeletion final : public UnfinishedCommand {
   // How many of the keys found, from the first on, the next UNLINK leaves.
   size_t KeptForLater() const;
   void ChooseNext(const Session& client);
+  // Takes some of the keys that were found. False if the client may delete none of these.
+  bool ChooseUnlink(const Session& client);
   bool MayDelete(const Session& client, std::string_view key) const;
 
   const Command* scan_;

@@ -7,6 +7,7 @@
 
 #include "base/hash.h"
 #include "base/text.h"
+#include "node/reads/local_reads.h"
 #include "store/tier/keyspace_tier.h"
 
 namespace torc::cluster {
@@ -38,20 +39,19 @@ MonoUs CopyComparer::due() const {
   return std::max(step_at_, *pass_began_at_ + interval_us() / (pass_count_ == 0 ? 4 : 1));
 }
 
-bool CopyComparer::TakeUse(MonoUs now) {
+bool CopyComparer::TakeUse() {
   const auto& stats = state_->parts.shard->keyspace().stats();
   // A new lead counts too.
   const uint64_t count = stats.changes + stats.hits + stats.misses + state_->role_changes;
   bool is_used = std::exchange(use_count_, count) != count;
-  SharedLeases& leases = state_->parts.shared_state->copy_leases;
   for (size_t i = 0; i < state_->groups.size() && !is_used; ++i)
-    is_used = now.value() < leases.Of(PartitionId(static_cast<uint16_t>(i))).granted_until_us;
+    is_used = state_->reads->HasHolders(PartitionId(static_cast<uint16_t>(i)));
   return is_used;
 }
 
 // Between passes.
 bool CopyComparer::Rests(MonoUs now) {
-  if (TakeUse(now)) used_at_ = now;
+  if (TakeUse()) used_at_ = now;
   return pass_count_ > 0 && used_at_ <= *pass_began_at_ && now >= used_at_ + kUnusedAfterUs &&
          now < *pass_began_at_ + kUnusedIntervalUs;
 }

@@ -26,7 +26,7 @@ class CopyComparer {
  private:
   int64_t interval_us() const { return state_->parts.live->compare_interval_s * 1'000'000; }
   // Whether a client has read or written here since the last call, or may be reading a copy.
-  bool TakeUse(MonoUs now);
+  bool TakeUse();
   bool Rests(MonoUs now);
   // Moves on to the next place that is to be compared. False at the end of a pass.
   bool FindPlace();

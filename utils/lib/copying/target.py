@@ -115,7 +115,7 @@ class Target:
         """Sends so many commands to the leader of that key, once. Nothing may be under way."""
         address = None
         try:
-            address = self.find().leaders[slot_of(key)]
+            address = self.find().leader_of(key)
             return address is not None and self._send_packed(address, db, commands).link.reads_exactly(expected, count)
         except OSError:
             if address is not None:
