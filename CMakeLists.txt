@@ -1,7 +1,7 @@
 # Torc: one static library per room (src/<room>), one test binary per room (test/<room>).
 # The rooms, their floors and what each may include are listed in src/README.md.
 cmake_minimum_required(VERSION 3.25)
-project(torc VERSION 0.1.0 LANGUAGES C CXX)
+project(torc VERSION 0.2.0 LANGUAGES C CXX)
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)

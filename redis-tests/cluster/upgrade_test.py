@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """A cluster that serves while its nodes go from one release to the next, one after the other, and back again: nothing is lost.
+The way back is open while cluster-version-max holds the version. Once that has risen, the former release is refused.
 
 upgrade_test.py --server PATH --former PATH [--copies 3] [--seconds 2]
 
@@ -56,6 +57,29 @@ def change_all(cluster, binary, seconds, flags=(), may_refuse=False):
         time.sleep(seconds)  # both releases under load
 
 
+def version_of_release(node):
+    """By the settings that came with each."""
+    return 1 + sum(bool(node.call("CONFIG", "GET", name)) for name in ("standalone-port", "cluster-copy-lease-reads"))
+
+
+def check_that_former_is_refused(cluster, server, former):
+    """With an empty folder, so that it is the handshake that refuses it and not a file's format."""
+    newest = cluster.nodes[0].call("CONFIG", "GET", "cluster-version-max")[1].decode()
+    await_that(lambda: all(node.figures()["cluster_version"] == newest for node in cluster.nodes), cluster.logs)
+    node = cluster.nodes[2]
+    node.kill(signal.SIGTERM)
+    node.wipe()
+    node.binary = former
+    node.start()
+    await_that(lambda: all("no protocol in common" in each.log() for each in (node, cluster.nodes[0])), cluster.logs)
+    assert node.process.poll() is None and not cluster.is_ok(node), node.log()
+    node.kill()
+    node.wipe()
+    node.binary = server
+    node.start()
+    cluster.wait_placed()
+
+
 def check_that_transactions_wait_for_all_nodes(server, former):
     """A node of a release without standalone-port is in the cluster."""
     cluster = StandaloneCluster(server)
@@ -97,10 +121,13 @@ def main():
         cluster.wait_ok()
         load.start(1)
         try:
-            change_all(cluster, server, options.seconds)
+            held = str(version_of_release(cluster.nodes[0]))
+            change_all(cluster, server, options.seconds, ("--cluster-version-max", held))
+            assert {node.figures()["cluster_version"] for node in cluster.nodes} == {held}, cluster.states()
             change_all(cluster, former, options.seconds, may_refuse=options.available)
             # An operator may bring a new directive along.
             change_all(cluster, server, options.seconds, ("--cluster-on-quorum-loss", "best-copy"))
+            check_that_former_is_refused(cluster, server, former)
         finally:
             load.end()
         load.check_end()

@@ -11,7 +11,7 @@ from sandbox import read, run, write
 
 PROGRAMS = ("helm", "kubectl", "etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet", "kube-proxy",
             "coredns", "docker-compose", "containerd", "ctr", "runc", "iptables", "/usr/lib/cni/bridge")
-IMAGE = "torc:0.1.0"
+IMAGE = "torc:0.2.0"
 NODE, ZONE = "machine", "zone-a"
 ADDRESS, PODS, SERVICES = "10.77.0.1", "10.77.0.0/24", "10.77.1.0/24"
 SLOW_DNS = "slow-dns"  # the namespace whose names are cached, as all are in many installations

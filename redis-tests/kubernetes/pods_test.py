@@ -15,7 +15,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "support"))
 import sandbox  # noqa: E402
 from image import ROOT  # noqa: E402
-from local_kubernetes import SLOW_DNS, ZONE, Kubernetes, apply, call, missing_programs  # noqa: E402
+from local_kubernetes import IMAGE, SLOW_DNS, ZONE, Kubernetes, apply, call, missing_programs  # noqa: E402
 from metrics_api import MetricsApi  # noqa: E402
 from pods_case import PASSWORD, SMALL, Login, PodsCase, value_of  # noqa: E402
 from server_under_test import take_flags  # noqa: E402
@@ -240,9 +240,9 @@ class Single(PodsCase):
 
 class Manifest(PodsCase):
     def apply(self, path):
-        """With requests that fit three times into a small machine."""
+        """With requests that fit three times into a small machine, and the only image that there is."""
         text = sandbox.read(path).replace('cpu: "1"', "cpu: 100m").replace("memory: 2Gi", "memory: 256Mi")
-        self.kubectl("apply", "-f", "-", stdin=text)
+        self.kubectl("apply", "-f", "-", stdin=text.replace("image: torc:0.1.0", f"image: {IMAGE}"))
         self.wait_cluster(3)
 
     def test_it_applies_over_the_released_one_and_helm_takes_it_over(self):

@@ -205,6 +205,11 @@ void Bus::SetClusterId(uint64_t cluster_id) {
   for (const auto& talk : state_->talks) talk->SetClusterId(cluster_id);
 }
 
+void Bus::SetVersionMin(uint8_t version) {
+  if (std::exchange(state_->identity.versions.min, version) == version) return;
+  for (const auto& talk : state_->talks) talk->SetVersionMin(version);
+}
+
 void Bus::Forget(NodeId peer) {
   state_->tunings.erase(peer);
   state_->Forget(peer);

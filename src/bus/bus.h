@@ -172,6 +172,8 @@ class Transport {
   virtual std::optional<uint64_t> PeerClusterId(NodeId peer) const = 0;
   // This node belongs to a cluster from now on. Not within RunOnce.
   virtual void SetClusterId(uint64_t cluster_id) = 0;
+  // Refuses peers that speak only lower versions of frames, also those that are connected.
+  virtual void SetVersionMin(uint8_t /*version*/) {}
   // Holds for later connections to the peer too.
   virtual void Tune(NodeId /*peer*/, const LinkTuning& /*tuning*/) {}
 
@@ -211,6 +213,7 @@ class Bus final : public Transport {
   std::optional<NodeId> NodeAt(const NodeAddress& address) const override;
   std::optional<uint64_t> PeerClusterId(NodeId peer) const override;
   void SetClusterId(uint64_t cluster_id) override;
+  void SetVersionMin(uint8_t version) override;
   void Tune(NodeId peer, const LinkTuning& tuning) override;
   std::string OwnHost() const override;
   const BusCounters& counters() const override;

@@ -112,7 +112,10 @@ void Conversation::Take(const FrameStream::Frame& frame) {
       // Only the first greeting has no way of knowing our session.
       if (dialled_ == Dialled::kByUs || answered_) return Refuse(BusRefusal::kReplayed);
       answered_ = true;
-      return SendHello();
+      SendHello();
+      // The peer ends the connection on that hello, so its refusal is logged now.
+      if (session_.is_peer_outdated()) Refuse(BusRefusal::kVersion);
+      return;
     case FrameVerdict::kReplayed:
       return owner_.OnRefused(this, BusRefusal::kReplayed, {});
     case FrameVerdict::kStaleSession:

@@ -81,6 +81,8 @@ class Conversation final : private StreamHandler {
   void Confirm() { SendHello(); }
   // Tells the peer, or refuses it if it belongs to another cluster.
   void SetClusterId(uint64_t cluster_id);
+  // The next frame of a lower version ends the connection.
+  void SetVersionMin(uint8_t version) { identity_.versions.min = version; }
   // The kernel allows for this round trip before it gives the connection up.
   void SetDistance(int64_t distance_us);
   // Whether a block may be written.

@@ -19,7 +19,8 @@ std::string_view Explain(BusRefusal why) {
       return "it sent frames that were recorded or repeated";
     case BusRefusal::kVersion:
       return "its version and this one have no protocol in common. Upgrade the older one, one "
-             "release at a time";
+             "release at a time. Once cluster_version in CLUSTER INFO has risen, no older release "
+             "can be a member";
     case BusRefusal::kTls:
       return "the TLS handshake failed. Check 'tls-cluster' and that the certificates of both "
              "nodes are signed by what is in 'tls-ca-cert-file'";

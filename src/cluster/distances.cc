@@ -4,7 +4,7 @@
 #include <set>
 #include <string_view>
 
-#include "base/release_feature.h"
+#include "base/cluster_version.h"
 #include "cluster/raft/coalesced_heartbeat.h"
 
 namespace torc::cluster {
@@ -36,7 +36,7 @@ ReplicaOptions AtDistance(ReplicaOptions near, const ClusterView& view, const Go
 int64_t LeaseExtensionUs(NodeId node, const ClusterView& view, const Gossip& gossip) {
   const int64_t distance_us = gossip.members().DistanceUs(node);
   if (distance_us == 0) return 0;
-  if ((NodeMetadataOf(view.topology(), node).lacking_features & kFeatureSites) != 0) return 0;
+  if (NodeMetadataOf(view.topology(), node).version < kFeatureSites.since) return 0;
   return std::min(4 * distance_us, CoalescedHeartbeat::kExtensionUsMax);
 }
 

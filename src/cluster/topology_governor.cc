@@ -7,6 +7,7 @@
 #include "cluster/raft/generation.h"
 #include "cluster/topology/drain_guard.h"
 #include "cluster/topology/metadata_record.h"
+#include "cluster/topology/version_record.h"
 
 namespace torc::cluster {
 namespace {
@@ -89,6 +90,7 @@ std::vector<TopologyCommand> TopologyGovernor::Decide(const Replica& replica,
   std::vector<TopologyCommand> commands =
       keeper_.Decide(view_->topology(), unreachable, owners, turn_->mono());
   std::ranges::move(ForgetWordsOfGone(view_->topology()), std::back_inserter(commands));
+  if (auto raise = RaiseVersion(view_->topology())) commands.push_back(*std::move(raise));
   for (TopologyCommand& command : GuardDrains(view_->topology(), unreachable)) {
     if (!command.nodes.empty()) {
       turn_->Complain("the drain of the node at " + command.nodes[0].address +

@@ -94,7 +94,8 @@ void TopologyProposer::AskToJoinOrLeave() {
   const bool has_to_say = view_->topology().copies() == kCopiesBesideWitness &&
                           !IsSaid(view_->topology(), ReadsWitnesses(groups_->node()));
   const bool has_new_metadata =
-      metadata_.has_value() && NodeMetadataOf(view_->topology(), groups_->node()) != *metadata_;
+      metadata_.has_value() && (!HasNodeMetadata(view_->topology(), groups_->node()) ||
+                                NodeMetadataOf(view_->topology(), groups_->node()) != *metadata_);
   const bool has_new_weight = metadata_.has_value() && is_in && known->weight != self.weight;
   if (is_in && !has_to_say && !has_new_metadata && !has_new_weight) return;
   turn_->LookAgain(kRepeatUs);

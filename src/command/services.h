@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/check.h"
+#include "base/cluster_version.h"
 #include "base/config.h"
 #include "base/ids.h"
 #include "command/command_registry.h"
@@ -254,6 +255,11 @@ struct Services {
            std::ranges::count(borrowed_keyspaces, &owner) > 0;
   }
 
+  // Whether the cluster's version allows it. A single server has every feature.
+  bool MayUse(const ClusterFeature& feature) const {
+    return cluster_version == nullptr || *cluster_version >= feature.since;
+  }
+
   ProcessServices* process = nullptr;
   bool has_turn = false;  // to borrow shards (engine/world.h)
   Keyspace* keyspace = nullptr;
@@ -272,8 +278,7 @@ struct Services {
   ClientDirectory* clients = nullptr;   // all of the process; null: no clients but the caller
   ClusterInterface* cluster = nullptr;  // null: this is no cluster's node
   Forwarder* forwarder = nullptr;       // null: other nodes' calls are not forwarded
-  // The ReleaseFeature bits that some member of the cluster lacks. Null: this is no cluster's node.
-  const uint16_t* lacking_features = nullptr;
+  const ClusterVersion* cluster_version = nullptr;  // null: this is no cluster's node
 };
 
 }  // namespace torc

@@ -2,7 +2,7 @@
 
 // The check that every look-up of a typed value begins with.
 
-#include "base/release_feature.h"
+#include "base/cluster_version.h"
 #include "command/context.h"
 #include "resp/errors.h"
 
@@ -15,17 +15,13 @@ inline bool RefuseOtherType(CommandContext& context, const Entry* entry, ValueTy
   return true;
 }
 
-// Whether a member of the cluster lacks the feature: then an error has been replied.
-inline bool RefuseUntilUpgraded(CommandContext& context, ReleaseFeature feature) {
-  const uint16_t* const lacking = context.services.lacking_features;
-  if (lacking == nullptr || (*lacking & feature) == 0 || context.session.internal) return false;
-  const char* const name = feature == kFeatureSketches ? "filters and sketches"
-                           : feature == kFeatureJson   ? "JSON"
-                           : feature == kFeaturePools  ? "pools, limits and TTLs in sets"
-                           : feature == kFeatureItems  ? "memcached's protocol"
-                                                       : "indexes and vector sets";
+// Whether the cluster's version is too low for the feature: then an error has been replied.
+inline bool RefuseUntilUpgraded(CommandContext& context, const ClusterFeature& feature) {
+  if (context.services.MayUse(feature) || context.session.internal) return false;
   context.reply.Error(
-      Format("ERR A node of the cluster runs a release without %s: upgrade all nodes first", name));
+      Format("ERR A node of the cluster runs a release without %s, or has a cluster-version-max "
+             "below %d: upgrade all nodes first",
+             feature.name, static_cast<int>(feature.since)));
   return true;
 }
 

@@ -11,7 +11,7 @@
 // The first line that is wrong ends the load. What was wrong, where, and why is one text for the
 // operator:
 //
-//   *** FATAL CONFIG FILE ERROR (Torc 0.1.0) ***
+//   *** FATAL CONFIG FILE ERROR (Torc 0.2.0) ***
 //   Reading the configuration file, at line 3 of /etc/torc.conf
 //   >>> 'timeout abc'
 //   argument couldn't be parsed into an integer

@@ -12,6 +12,7 @@
 #include <span>
 #include <string_view>
 
+#include "base/cluster_version.h"
 #include "base/ids.h"
 #include "store/value_limits.h"
 
@@ -79,8 +80,8 @@ using CommandSink = std::function<void(std::span<const std::string_view> argv)>;
 
 struct TypeOps {
   std::string_view name;  // what INFO counts its keys under, and as a rule what TYPE returns
-  // The ReleaseFeature that all members of a cluster need for such a value; 0: none.
-  uint8_t release_feature = 0;
+  // What a cluster needs for such a value.
+  ClusterFeature cluster_feature{};
   // What TYPE returns where several kinds of value share the type; else null.
   std::string_view (*kind_name)(const Entry& entry) = nullptr;
   // What OBJECT ENCODING returns.

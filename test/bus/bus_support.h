@@ -29,12 +29,13 @@ struct HeardFrame {
 class BusNode final : public BusHandler {
  public:
   BusNode(EventLoop* loop, uint64_t number, const FrameAuthenticator* secret = nullptr,
-          const TlsContext* tls = nullptr, uint16_t port = 0, uint64_t cluster = 7)
+          const TlsContext* tls = nullptr, uint16_t port = 0, uint64_t cluster = 7,
+          uint8_t version_max = kVersionWithClusterId)
       : bus(loop, {.port = port, .tls = tls},
             {.cluster = ClusterTag(cluster),
              .self = NodeId(number),
              .session = {},
-             .versions = {.min = 1, .max = kVersionWithClusterId},
+             .versions = {.min = 1, .max = version_max},
              .authenticator = secret},
             this),
         id(number) {

@@ -145,6 +145,26 @@ TEST_CASE("a node that comes back at another address is the same peer") {
   }));
 }
 
+TEST_CASE("a node below the lowest version is refused, and both know why") {
+  BusLoop on;
+  BusNode older(on.loop.get(), 1);
+  BusNode newer(on.loop.get(), 2, nullptr, nullptr, 0, 7, kVersionWithShards);
+  SUBCASE("from the start") {}
+  SUBCASE("when it is connected already") {
+    older.SendTo(newer, "in time");
+    REQUIRE(on.RunUntil({&older, &newer}, [&] { return newer.heard.size() == 1; }));
+    newer.heard.clear();
+  }
+  newer.bus.SetVersionMin(kVersionWithShards);
+  CHECK(on.RunUntil({&older, &newer}, [&] {
+    if (older.bus.WaitingBytes(newer.id) == 0) older.SendTo(newer, "too late");
+    return older.bus.counters().refusals(BusRefusal::kVersion) > 0 &&
+           newer.bus.counters().refusals(BusRefusal::kVersion) > 0;
+  }));
+  CHECK(newer.heard.empty());
+  CHECK_FALSE(newer.bus.Connected(older.id));
+}
+
 TEST_CASE("three nodes talk to each other") {
   BusLoop on;
   BusNode a(on.loop.get(), 1);

@@ -46,7 +46,7 @@ struct FilesFixture {
 };
 
 std::string Fatal(const std::string& where, const std::string& line, const std::string& reason) {
-  return "*** FATAL CONFIG FILE ERROR (Torc 0.1.0) ***\n" + where + "\n>>> '" + line + "'\n" +
+  return "*** FATAL CONFIG FILE ERROR (Torc 0.2.0) ***\n" + where + "\n>>> '" + line + "'\n" +
          reason;
 }
 std::string FatalAt(int number, const std::string& line, const std::string& reason) {

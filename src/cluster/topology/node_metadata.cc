@@ -1,13 +1,14 @@
 #include "cluster/topology/node_metadata.h"
 
+#include <algorithm>
+
 #include "base/bytes.h"
-#include "base/release_feature.h"
+#include "cluster/topology/former_versions.h"
 
 namespace torc::cluster {
 namespace {
 
 constexpr uint8_t kRests = 1;
-constexpr uint8_t kKnowsTransactions = 2;
 constexpr size_t kMovedPartitionBytes = 3;
 
 std::string NodeMetadataName(NodeId id) {
@@ -20,9 +21,8 @@ TopologyCommand ShowNodeMetadata(NodeId id, const NodeMetadata& node_metadata) {
   TopologyCommand command{.kind = TopologyCommand::Kind::kSetPolicy, .name = NodeMetadataName(id)};
   ByteWriter writer(&command.bytes);
   writer.U32(node_metadata.memory_mb);
-  writer.U8(static_cast<uint8_t>((node_metadata.rests ? kRests : 0) |
-                                 (node_metadata.lacks_transactions ? 0 : kKnowsTransactions) |
-                                 (kAllReleaseFeatures ^ node_metadata.lacking_features)));
+  const uint16_t feature_bits = FeatureBitsOf(node_metadata.version);
+  writer.U8(static_cast<uint8_t>((node_metadata.rests ? kRests : 0) | feature_bits));
   writer.Blob(node_metadata.hostname);
   writer.Blob(node_metadata.client_ipv4);
   writer.Blob(node_metadata.client_ipv6);
@@ -35,10 +35,11 @@ TopologyCommand ShowNodeMetadata(NodeId id, const NodeMetadata& node_metadata) {
   writer.U8(static_cast<uint8_t>(node_metadata.role));
   writer.U8(node_metadata.lead_priority);
   writer.Blob(node_metadata.moved);
-  writer.U8(static_cast<uint8_t>((kAllReleaseFeatures ^ node_metadata.lacking_features) >> 8));
+  writer.U8(static_cast<uint8_t>(feature_bits >> 8));
   writer.U16(node_metadata.sentinel_port);
   writer.U16(node_metadata.sentinel_tls_port);
   writer.U32(node_metadata.heal_after_s);
+  writer.U8(static_cast<uint8_t>(node_metadata.version));
   return command;
 }
 
@@ -48,8 +49,7 @@ std::optional<NodeMetadata> DecodeNodeMetadata(std::string_view bytes) {
   node_metadata.memory_mb = reader.U32();
   const uint8_t flags = reader.U8();
   node_metadata.rests = (flags & kRests) != 0;
-  node_metadata.lacks_transactions = (flags & kKnowsTransactions) == 0;
-  node_metadata.lacking_features = static_cast<uint16_t>(kAllReleaseFeatures & ~flags);
+  node_metadata.version = ClusterVersion::k1;
   node_metadata.hostname = reader.Blob(NodeMetadata::kTextBytesMax);
   node_metadata.client_ipv4 = reader.Blob(NodeMetadata::kTextBytesMax);
   node_metadata.client_ipv6 = reader.Blob(NodeMetadata::kTextBytesMax);
@@ -69,10 +69,12 @@ std::optional<NodeMetadata> DecodeNodeMetadata(std::string_view bytes) {
   node_metadata.role = role;
   node_metadata.lead_priority = reader.U8();
   node_metadata.moved = reader.Blob(kMovedPartitionBytes * kSlotCount);
-  node_metadata.lacking_features &= static_cast<uint16_t>(~(reader.U8() << 8));
+  const auto feature_bits = static_cast<uint16_t>(reader.U8() << 8 | flags);
   node_metadata.sentinel_port = reader.U16();
   node_metadata.sentinel_tls_port = reader.U16();
   node_metadata.heal_after_s = reader.U32();
+  node_metadata.version =
+      std::max(static_cast<ClusterVersion>(reader.U8()), VersionOfFeatureBits(feature_bits));
   return node_metadata;
 }
 
@@ -94,6 +96,10 @@ MovedPartitions MovedPartitionsOf(const TopologyState& topology, NodeId id) {
     moved[partition] = reader.U8();
   }
   return moved;
+}
+
+bool HasNodeMetadata(const TopologyState& topology, NodeId id) {
+  return topology.policies().contains(NodeMetadataName(id));
 }
 
 NodeMetadata NodeMetadataOf(const TopologyState& topology, NodeId id) {

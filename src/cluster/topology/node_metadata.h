@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/cluster_version.h"
 #include "cluster/topology/moved_partitions.h"
 #include "cluster/topology/topology_state.h"
 
@@ -39,8 +40,7 @@ struct NodeMetadata {
   uint16_t standalone_tls_port = 0;
   uint16_t sentinel_port = 0;
   uint16_t sentinel_tls_port = 0;
-  bool lacks_transactions = false;  // written by a release without standalone-port
-  uint16_t lacking_features = 0;    // ReleaseFeature bits
+  ClusterVersion version = ClusterVersion::kNewest;  // the highest that it offers
   NodeRole role = NodeRole::kFull;
   uint8_t lead_priority = 0;  // of a partition's owners, one with the highest leads
   std::string moved{};        // MovedPartitions. It stays encoded, because few readers need it
@@ -57,6 +57,7 @@ TopologyCommand ShowNodeMetadata(NodeId id, const NodeMetadata& node_metadata);
 std::optional<NodeMetadata> DecodeNodeMetadata(std::string_view bytes);
 std::string EncodeMovedPartitions(const MovedPartitions& moved);
 MovedPartitions MovedPartitionsOf(const TopologyState& topology, NodeId id);
+bool HasNodeMetadata(const TopologyState& topology, NodeId id);
 // Returns empty metadata if the node has published none.
 NodeMetadata NodeMetadataOf(const TopologyState& topology, NodeId id);
 

@@ -1,17 +1,14 @@
 #include "cluster/topology/node_roles.h"
 
-#include "base/release_feature.h"
+#include "cluster/topology/version_record.h"
 
 namespace torc::cluster {
 
 NodeRoles::NodeRoles(const TopologyState& topology) {
+  if (VersionOf(topology) < kFeatureSites.since) return;
   bool has_full = false;
   for (const auto& [id, node] : topology.nodes()) {
     const NodeMetadata metadata = NodeMetadataOf(topology, id);
-    if (node.status != NodeStatus::kDead && (metadata.lacking_features & kFeatureSites) != 0) {
-      *this = {};
-      return;
-    }
     has_full |= metadata.role == NodeRole::kFull && node.status == NodeStatus::kActive;
     if (metadata.role != NodeRole::kFull) roles_[id] = metadata.role;
     if (metadata.lead_priority != 0) priorities_[id] = metadata.lead_priority;

@@ -16,7 +16,8 @@
 //
 //   Versions. A hello says which versions of the payloads a node speaks; both use the highest they
 //   share. From version 2 on a hello also carries the cluster id of its sender, and from version 3
-//   on its number of shards. Version 4 adds compressed frames.
+//   on its number of shards. Version 4 adds compressed frames. Later ones only stand for the
+//   cluster's version, so that a hello can refuse a node below it.
 //
 // Pure: sessions know no socket and no clock. The socket's owner resends frames that were refused
 // before the hello, or leaves that to the protocol's own retries.
@@ -142,6 +143,10 @@ class FrameSession {
   uint8_t version() const { return version_ != 0 ? version_ : identity_.versions.max; }
   // Whether hellos to this peer carry the cluster id; false until the peer has sent a hello.
   bool sends_cluster_id() const { return hello_version_ >= kVersionWithClusterId; }
+  // Whether the peer's last hello offered only versions below ours.
+  bool is_peer_outdated() const {
+    return hello_version_ != 0 && hello_version_ < identity_.versions.min;
+  }
   // The cluster id from the peer's hellos; nothing if its version sends none.
   std::optional<uint64_t> peer_cluster_id() const { return peer_cluster_id_; }
   // 0 if the peer's version sends none.

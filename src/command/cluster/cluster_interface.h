@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/cluster_version.h"
 #include "base/ids.h"
 #include "command/arg_cursor.h"
 #include "command/cluster/available_policy.h"
@@ -64,9 +65,9 @@ struct ClusterNodeView {
   uint16_t standalone_tls_port = 0;
   uint16_t sentinel_port = 0;
   uint16_t sentinel_tls_port = 0;
-  bool lacks_transactions = false;  // it runs a release from before standalone-port
-  std::string_view role = "full";   // as cluster-node-role names it
-  int64_t distance_us = 0;          // the round trip from here; 0: near, or not measured
+  ClusterVersion version = ClusterVersion::kNewest;  // the highest that it offers
+  std::string_view role = "full";                    // as cluster-node-role names it
+  int64_t distance_us = 0;  // the round trip from here; 0: near, or not measured
   bool operator==(const ClusterNodeView&) const = default;
 };
 
@@ -98,9 +99,8 @@ struct ClusterMap {
   std::vector<ClusterNodeView> nodes;
   uint64_t own_id = 0;
   std::string own_zone;
-  bool lacks_transactions = false;  // some member does
-  uint16_t lacking_features = 0;    // ReleaseFeature bits that some member lacks
-  int64_t distance_us = 0;          // of the farthest live node
+  ClusterVersion version = ClusterVersion::kNewest;
+  int64_t distance_us = 0;  // of the farthest live node
   // Before it is founded: first and last slots that CLUSTER ADDSLOTS gave this node.
   std::vector<std::pair<int, int>> claims;
   // By partition, places in `nodes`: who leads it, and who else should have a copy.
@@ -108,6 +108,7 @@ struct ClusterMap {
   std::vector<std::vector<uint16_t>> replicas;
   std::shared_ptr<const AvailablePolicy> policy;  // null: all keys are strong
 
+  bool Has(const ClusterFeature& feature) const { return version >= feature.since; }
   bool IsLedHere(int slot) const;
   // The place of the nearest other node with a copy of the partition; kNobody if none is up. Among
   // equally near ones a node of this one's zone is chosen, and then the leader.

@@ -4,7 +4,7 @@
 #include <memory>
 #include <string>
 
-#include "base/release_feature.h"
+#include "base/cluster_version.h"
 #include "base/text.h"
 #include "resp/reply_parts.h"
 #include "store/pool/fill_leases.h"
@@ -16,9 +16,8 @@ namespace {
 constexpr size_t kRememberedLeasesMax = 128;
 
 bool TakesPartInFills(const CommandContext& context) {
-  const uint16_t* const lacking = context.services.lacking_features;
   return context.may_block() && !context.session.reads_copy &&
-         (lacking == nullptr || (*lacking & kFeaturePools) == 0);
+         context.services.MayUse(kFeaturePools);
 }
 
 std::string TextOfNote(const FillNote& note) {

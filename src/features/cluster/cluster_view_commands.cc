@@ -262,6 +262,7 @@ void Info(CommandContext& context, ArgCursor args) {
   line("cluster_copies", static_cast<uint64_t>(cluster_map.copies));
   const size_t limit = context.services.eviction->budget().limit_bytes();
   line("cluster_data_max_bytes", ClusterCapacity(cluster_map, limit));
+  line("cluster_version", static_cast<uint64_t>(cluster_map.version));
   text += HealthInfo(*figures.health);
   line("cluster_partitions_moving", figures.partitions_moving);
   line("cluster_partitions_lacking_copies", figures.partitions_lacking_copies);

@@ -138,7 +138,7 @@ void Restore(CommandContext& context, ArgCursor args) {
                   ClockFor(owner.pools().ClockOf(context.session.db, key.text), options));
   if (entry == nullptr) return context.reply.Error(kBadFormat);
   const bool has_member_ttls = entry->type() == ValueType::kSet && entry->has_parts_deadline();
-  if (RefuseUntilUpgraded(context, ReleaseFeature{owner.ops(*entry).release_feature}) ||
+  if (RefuseUntilUpgraded(context, owner.ops(*entry).cluster_feature) ||
       (has_member_ttls && RefuseUntilUpgraded(context, kFeaturePools)))
     return FreeEntry(owner, entry);
   const std::optional<ValueType> old_type = TypeFound(old);

@@ -4,8 +4,8 @@
 #include <array>
 #include <utility>
 
+#include "base/cluster_version.h"
 #include "base/key_slot.h"
-#include "base/release_feature.h"
 #include "command/acl/access.h"
 #include "command/pool/pool_rules.h"
 #include "resp/reply_parts.h"
@@ -48,9 +48,7 @@ MatchDeletion::MatchDeletion(const Services& services, const Session& client, Ar
     ChoosePool(services, client, argv[2]);
   }
   if (is_over()) return;
-  const uint16_t* const lacking = services.lacking_features;
-  invalidates_fills_ = pools_ != nullptr &&
-                       (lacking == nullptr || (*lacking & kFeaturePools) == 0) &&
+  invalidates_fills_ = pools_ != nullptr && services.MayUse(kFeaturePools) &&
                        (pool_ ? pools_->rules()[*pool_].leases_fills()
                               : std::ranges::any_of(pools_->rules(), &PoolRule::leases_fills));
   if (invalidates_fills_) {

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/release_feature.h"
+#include "base/cluster_version.h"
 #include "command/acl/access.h"
 #include "command/cluster/cluster_interface.h"
 #include "command/context.h"

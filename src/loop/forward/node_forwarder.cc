@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/cluster_version.h"
 #include "base/key_slot.h"
-#include "base/release_feature.h"
 #include "command/acl/acl_user.h"
 #include "command/cluster/script_calls.h"
 #include "engine/shard.h"
@@ -302,8 +302,8 @@ const NodeLink::Caller* NodeForwarder::CallerOf(const Session& session, WriteCop
   const std::string_view user = session.user == nullptr ? std::string_view("default")
                                                         : std::string_view(session.user->name());
   const ReadLevel reads = parts_.groups->router().ReadLevelOf(session);
-  const bool reads_nearest = reads.copies == ReadCopies::kNearest &&
-                             (parts_.groups->cluster_map().lacking_features & kFeatureSites) == 0;
+  const bool reads_nearest =
+      reads.copies == ReadCopies::kNearest && parts_.groups->cluster_map().Has(kFeatureSites);
   const auto nearest_age_ms = reads_nearest ? std::optional(reads.age_ms_max) : std::nullopt;
   const NodeLink::Caller* const last = last_caller_;
   if (last != nullptr && last->user == user && last->db == session.db &&

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/cluster_version.h"
 #include "base/log.h"
-#include "base/release_feature.h"
 #include "loop/forward/node_forwarder.h"
 
 namespace torc {
@@ -28,7 +28,7 @@ NodeLink* NodeForwarder::LinkFor(const Call& call) {
   if (place == ClusterMap::kNobody) return nullptr;
   NodeLink* const link = LinkTo(place, is_shared);
   if (link == nullptr || link->settling()) return nullptr;
-  link->has_long_rounds = (parts_.groups->cluster_map().lacking_features & kFeatureLongRounds) == 0;
+  link->has_long_rounds = parts_.groups->cluster_map().Has(kFeatureTransactions);
   if (is_shared) return link;
   calls.own = link;
   link->holder = call.client;

@@ -49,6 +49,7 @@ struct LiveOptions {
   OnQuorumLoss on_quorum_loss = OnQuorumLoss::kWait;
   int64_t replace_after_s = 30;  // a node gone this long has its copies rebuilt elsewhere
   int64_t heal_after_s = 0;      // 0: the same
+  int64_t version_max = static_cast<int64_t>(ClusterVersion::kNewest);
   bool balances = true;
   int64_t balance_cpu_percent_min = 20;
   int64_t hot_key_reads_per_s = 500;     // 0: no key is hot

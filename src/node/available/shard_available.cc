@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "base/cluster_version.h"
 #include "base/key_slot.h"
-#include "base/release_feature.h"
 #include "base/text.h"
 #include "command/key_extraction.h"
 #include "command/tier/readiness.h"
@@ -72,8 +72,7 @@ std::optional<KeyMode> ModeOfCall(const RuleTable& rules, DbIndex db, const Comm
 bool MayAskOwners(const ShardState& state, const Session& session) {
   return (session.standalone || (state.parts.crosses_slots && session.tracking == nullptr)) &&
          session.transaction == nullptr && session.forward_round == 0 && !session.visiting &&
-         !state.cluster_map.primaries.empty() &&
-         (state.cluster_map.lacking_features & kFeatureAvailableSteps) == 0;
+         !state.cluster_map.primaries.empty() && state.cluster_map.Has(kFeatureVnodes);
 }
 
 // A read would show what is not written down, and so wait for the disk. A node whose disk fails leads
@@ -161,7 +160,7 @@ Route ShardAvailable::Judge(Session& session, const Command& command, Argv argv,
   if (!state_.parts.live->available_conditions && IsConditional(*how, argv))
     return Refuse(command, std::string(kNotOnTheseKeys).append(kOnlyOneCopy));
   if (cluster_map_.primaries.empty()) return Route::RefusedForNow(errors::kClusterDown);
-  if ((cluster_map_.lacking_features & kFeatureVnodes) != 0 && IncrementsReal(*how, argv))
+  if (!cluster_map_.Has(kFeatureVnodes) && IncrementsReal(*how, argv))
     return Refuse(command, " works on available keys once all nodes run this release");
   Route route = SlotOfCall(command, argv, hint, &state_.slot)
                     ? JudgeAvailable(session, command, argv)

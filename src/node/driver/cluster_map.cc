@@ -7,6 +7,7 @@
 
 #include "base/hash.h"
 #include "base/text.h"
+#include "cluster/topology/version_record.h"
 #include "cluster/wire/address_text.h"
 #include "node/admin/cluster_options.h"
 
@@ -108,6 +109,7 @@ ClusterMap BuildClusterMap(const Node& node) {
   cluster_map.founded = node.founded();
   cluster_map.epoch = node.epoch().value();
   cluster_map.own_id = node.id().value();
+  cluster_map.version = VersionOf(node.topology());
   cluster_map.distance_us = node.gossip().members().FarthestUs();
   Places places;
   for (NodeView& view : node.Nodes()) {
@@ -142,13 +144,10 @@ ClusterMap BuildClusterMap(const Node& node) {
          .standalone_tls_port = node_metadata.standalone_tls_port,
          .sentinel_port = node_metadata.sentinel_port,
          .sentinel_tls_port = node_metadata.sentinel_tls_port,
-         .lacks_transactions = node_metadata.lacks_transactions,
+         .version = node_metadata.version,
          .role = kNodeRoles[static_cast<size_t>(node.view().roles().Of(view.id))].name,
          .distance_us = node.gossip().members().DistanceUs(view.id)});
     if (view.id == node.id()) cluster_map.own_zone = view.zone;
-    if (cluster_map.nodes.back().status == "dead") continue;
-    cluster_map.lacks_transactions |= node_metadata.lacks_transactions;
-    cluster_map.lacking_features |= node_metadata.lacking_features;
   }
   const PlacementTable* const placement = node.placement();
   if (placement == nullptr) return cluster_map;
@@ -176,6 +175,8 @@ std::vector<std::string> NewsOf(const ClusterMap& before, const ClusterMap& afte
     news.push_back(Format("this node belongs to a cluster of %zu nodes", after.nodes.size()));
     return news;
   }
+  if (before.founded && after.version != before.version)
+    news.push_back(Format("the cluster's version is now %d", static_cast<int>(after.version)));
   for (const ClusterNodeView& node : after.nodes) {
     const auto known = find(before, node.name);
     const bool was_member = known != before.nodes.end() && known->member;

@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "cluster/topology/former_versions.h"
+#include "cluster/topology/version_record.h"
 #include "node/driver/consensus.h"
 
 namespace torc::cluster {
@@ -43,6 +45,7 @@ void Consensus::PublishClusterId() {
     return !is_peer || context_.bus->PeerClusterId(view.id).has_value();
   };
   context_.bus->SetClusterId(cluster_id);
+  context_.bus->SetVersionMin(FrameVersionOf(RecordedVersion(context_.node->topology())));
   context_.link_proof->SetCluster(
       cluster_id,
       context_.node->founded() && std::ranges::all_of(context_.node->Nodes(), tells_id));

@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "cluster/distances.h"
 #include "cluster/topology/drain_guard.h"
+#include "cluster/topology/version_record.h"
 #include "node/driver/cluster_map.h"
 #include "node/driver/consensus.h"
 #include "node/driver/messages.h"
@@ -174,6 +175,9 @@ void Consensus::DescribeSelf(GossipNow now) {
   }
   node_metadata.moved = EncodeMovedPartitions(drivers_.moved());
   node_metadata.heal_after_s = static_cast<uint32_t>(HealAfterS(context_.settings.cluster));
+  node_metadata.version =
+      std::max(static_cast<ClusterVersion>(context_.settings.cluster.version_max),
+               RecordedVersion(context_.node->topology()));
   node_metadata.lead_priority = LeadPriorityOf(context_.settings.cluster);
   if (is_remote_ != IsRemote(context_.node->view(), context_.node->gossip(), is_remote_)) {
     is_remote_ = !is_remote_;

@@ -6,8 +6,8 @@
 #include <string>
 #include <utility>
 
+#include "base/cluster_version.h"
 #include "base/log.h"
-#include "base/release_feature.h"
 #include "base/text.h"
 #include "cluster/placement/load_plan.h"
 #include "cluster/topology/topology_voters.h"
@@ -167,8 +167,7 @@ void LoadDriver::Balance(const Survey& survey, GossipNow now) {
 
 void LoadDriver::BalanceThreads() {
   // An earlier release would go on sending a moved partition's messages to its usual thread.
-  if (context_->shards.size() == 1 || (context_->cluster_map.lacking_features & kFeatureSites) != 0)
-    return;
+  if (context_->shards.size() == 1 || !context_->cluster_map.Has(kFeatureSites)) return;
   std::vector<ThreadBalancer::Partition> partitions;
   partitions.reserve(context_->trackers.size());
   for (const ProposalTracker& tracker : context_->trackers)

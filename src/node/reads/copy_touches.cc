@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "base/release_feature.h"
+#include "base/cluster_version.h"
 #include "node/txn/txn_link.h"
 
 namespace torc::cluster {
@@ -69,8 +69,7 @@ void CopyTouches::Add(DbIndex db, const KeyRef& key, const Entry* entry, MonoUs 
 void CopyTouches::AddKept(MonoUs now) {
   const ClusterMap& map = state_->cluster_map;
   for (const S3Fifo::Arrival& kept : state_->parts.shard->keyspace().pools().s3_fifo().TakeKept()) {
-    if ((map.lacking_features & kFeatureShardCalls) != 0 || kept.partition >= map.replicas.size())
-      return;
+    if (!map.Has(kFeatureShardCalls) || kept.partition >= map.replicas.size()) return;
     for (const uint16_t node : map.replicas[kept.partition]) {
       if (!map.nodes[node].myself && !map.nodes[node].failed)
         AddFor(node, DbIndex(kept.db), {{}, kept.hash, PartitionId(kept.partition)},

@@ -35,7 +35,7 @@ LocalReads::LocalReads(ShardState* state)
   services_.keyspace = own.keyspace;
   services_.eviction = own.eviction;
   services_.feed = own.feed;
-  services_.lacking_features = own.lacking_features;
+  services_.cluster_version = own.cluster_version;
 }
 
 bool LocalReads::Covers(const Session& session, const Command& command) const {

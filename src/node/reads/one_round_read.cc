@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/release_feature.h"
+#include "base/cluster_version.h"
 #include "cluster/clock_rates.h"
 #include "command/pool/fill_read.h"
 #include "node/reads/local_reads.h"
@@ -25,8 +25,7 @@ constexpr int64_t kReadRoundUsPerKey = 5;
 bool OneRoundRead::Covers(const ShardState& state, const Session& client, const Command& command) {
   const NotificationOptions& events = state.parts.options->notifications;
   return command.spec.tips.starts_with("REQUEST_POLICY:MULTI_SHARD") &&
-         state.reads->Covers(client, command) &&
-         (state.cluster_map.lacking_features & kFeatureShardCalls) == 0 &&
+         state.reads->Covers(client, command) && state.cluster_map.Has(kFeatureShardCalls) &&
          events.classes.find(static_cast<char>(EventClass::kKeyMiss)) == std::string::npos;
 }
 

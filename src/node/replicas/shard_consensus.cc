@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/release_feature.h"
+#include "base/cluster_version.h"
 #include "cluster/wire/shard_batch_codec.h"
 #include "node/driver/copy_checks.h"
 #include "node/driver_bug.h"
@@ -239,8 +239,7 @@ void ShardConsensus::TakeProposals() {
     if (GroupDriver::IsForGroup(message)) {
       if (Replica* const replica = groups_->Handle(message, now, &output_))
         touched_.push_back(replica);
-    } else if (message.may_stream &&
-               (context_->cluster_map.lacking_features & kFeatureShardCalls) == 0 &&
+    } else if (message.may_stream && context_->cluster_map.Has(kFeatureShardCalls) &&
                txn_streams_->Add(message, now)) {
       has_streamed = true;
     } else if (IsNote(message)) {

@@ -1,8 +1,8 @@
 #include "node/replicas/vnode_writer.h"
 
 #include "available/shard_routes.h"
+#include "base/cluster_version.h"
 #include "base/memory.h"
-#include "base/release_feature.h"
 
 namespace torc::cluster {
 
@@ -55,7 +55,7 @@ size_t VnodeWriter::Work(size_t caller) {
 
 // What clients wait for goes from shard to shard. The rest takes the bus, where it cannot delay Raft.
 void VnodeWriter::Send(const VnodeBatch& batch, bool receipts) {
-  const bool may_stream = (context_.cluster_map.lacking_features & kFeatureVnodes) == 0;
+  const bool may_stream = context_.cluster_map.Has(kFeatureVnodes);
   for (const available::Frame& frame : batch.frames) {
     if (frame.is_receipt != receipts) continue;
     const std::optional<size_t> shard = LikelyReceiverOf(frame, shard_);

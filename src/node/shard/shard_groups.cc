@@ -61,7 +61,7 @@ ShardGroups::~ShardGroups() {
   state_.parts.shard->eviction().set_spared(nullptr);
   state_.parts.shard->eviction().set_others(nullptr);
   state_.parts.shard->services().cluster = nullptr;
-  state_.parts.shard->services().lacking_features = nullptr;
+  state_.parts.shard->services().cluster_version = nullptr;
   state_.parts.shard->feed().Remove(&proposer_);
   Keyspace& keyspace = state_.parts.shard->keyspace();
   keyspace.undo().Forget(state_.undo.TakeAll());

@@ -2,8 +2,8 @@
 
 #include <utility>
 
+#include "base/cluster_version.h"
 #include "base/log.h"
-#include "base/release_feature.h"
 #include "base/text.h"
 #include "cluster/topology/metadata_record.h"
 #include "command/index_control.h"
@@ -105,7 +105,7 @@ void ShardMetadata::SharePoolLines(MonoUs now) {
   if (has_shared_pool_lines_ || !pools.has_file_lines()) [[likely]]
     return;
   const ClusterMap& map = state_->cluster_map;
-  if (pool_lines_change_ || !map.founded || (map.lacking_features & kFeaturePools) != 0 ||
+  if (pool_lines_change_ || !map.founded || !map.Has(kFeaturePools) ||
       state_->metadata_hold.Want(now) != MetadataHold::Answer::kHeld)
     return;
   std::string text = pools.Save();

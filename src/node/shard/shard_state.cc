@@ -12,7 +12,7 @@ ShardState::ShardState(ShardGroupsParts given)
       copy_shard(std::make_unique<Shard>(parts.options, parts.commands, parts.types, parts.config,
                                          parts.clock)),
       groups(static_cast<size_t>(parts.options->keyspace.partition_count)) {
-  parts.shard->services().lacking_features = &cluster_map.lacking_features;
+  parts.shard->services().cluster_version = &cluster_map.version;
   copy_shard->keyspace().pools().ForgoFills();
   copy_shard->keyspace().pools().workload().ReportTo(&parts.shard->keyspace().pools().workload(),
                                                      Workload::Reads::kByPrefix);

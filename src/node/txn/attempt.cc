@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/release_feature.h"
+#include "base/cluster_version.h"
 #include "base/text.h"
 #include "node/driver_bug.h"
 #include "node/txn/txn_times.h"
@@ -153,10 +153,9 @@ std::optional<PartitionId> Attempt::ChooseEarlyPrimary() const {
   const PartitionId best = std::ranges::max(unsent_, {}, rank);
   const auto [may_write, is_near] = rank(best);
   // With several secondaries, one's conflict wastes the intents of the others.
-  const bool pays =
-      parties_.size() == 2 ||
-      (is_near && !parts_.locks_first && parties_.size() <= kPreparedEarlyMax && WorkUs() == 0 &&
-       (state.cluster_map.lacking_features & kFeatureShardCalls) == 0);
+  const bool pays = parties_.size() == 2 ||
+                    (is_near && !parts_.locks_first && parties_.size() <= kPreparedEarlyMax &&
+                     WorkUs() == 0 && state.cluster_map.Has(kFeatureShardCalls));
   return may_write && pays ? std::optional(best) : std::nullopt;
 }
 

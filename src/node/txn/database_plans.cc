@@ -5,8 +5,8 @@
 
 #include <algorithm>
 
+#include "base/cluster_version.h"
 #include "base/key_slot.h"
-#include "base/release_feature.h"
 #include "base/text.h"
 #include "command/scan_args.h"
 #include "node/txn/plan.h"
@@ -83,7 +83,7 @@ void PlanKeys(Stage& stage) {
 // False when that is done.
 bool FlushesAvailable(Stage& stage) {
   if (!stage.has_available_keys()) return false;
-  if ((stage.state().cluster_map.lacking_features & kFeatureAvailableSteps) != 0) {
+  if (!stage.state().cluster_map.Has(kFeatureVnodes)) {
     stage.Reply(EncodedError("ERR Available keys can be flushed once all nodes run this release"));
     return true;
   }

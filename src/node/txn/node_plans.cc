@@ -155,7 +155,7 @@ void KeepSettingsOfKeys(Stage& stage) {
                                             "hll-",
                                             "proto-max-bulk-len"};
   constexpr std::string_view kFormerWord = "ziplist";
-  if (stage.state().cluster_map.lacks_transactions) return;
+  if (!stage.state().cluster_map.Has(kFeatureTransactions)) return;
   const Words& args = stage.call().args;
   for (size_t i = 2; i + 1 < args.size(); i += 2) {
     std::string name = Lowercase(args[i]);

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/release_feature.h"
+#include "base/cluster_version.h"
 #include "node/driver_bug.h"
 #include "node/txn/participant.h"
 #include "node/txn/txn_times.h"
@@ -74,7 +74,7 @@ void Participant::Prepare(const TxnMessage& request, TxnMessage answer) {
   Void(request, &hold);
   const bool has_primary = request.kind == TxnMessage::Kind::kRun || !request.parts.empty();
   const bool keeps_reads = has_primary && !IsPlanted(DriverBug::kReadLocksGivenUp) &&
-                           (state().cluster_map.lacking_features & kFeatureShardCalls) == 0;
+                           state().cluster_map.Has(kFeatureShardCalls);
   const LockRequest reads = keeps_reads ? TakeReads(&hold) : LockRequest();
   answer.has_effects = !hold.effects.empty() || !reads.empty();
   if (!answer.has_effects) {

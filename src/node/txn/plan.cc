@@ -103,7 +103,9 @@ void Stage::OnNodes(Nodes nodes, Step::Op op, Words args) {
   if (nodes == Nodes::kAllButFailed) wait = kUntilFailed;
   added_.push_back({.step = step, .node = NodeId(cluster_map.own_id)});
   for (const ClusterNodeView& node : cluster_map.nodes) {
-    if (nodes == Nodes::kThis || node.myself || node.failed || node.lacks_transactions) continue;
+    if (nodes == Nodes::kThis || node.myself || node.failed ||
+        node.version < kFeatureTransactions.since)
+      continue;
     if (node.suspect && wait != kUntilFailed) {
       TxnMessage unawaited{.kind = TxnMessage::Kind::kNodeCall, .steps = {step}};
       PostTxnMessage(parts_.state, {NodeId(node.id), 0}, std::move(unawaited));

@@ -53,7 +53,7 @@ Scratch::Scratch(const ShardGroupsParts& parts)
   shard_.keyspace().pools().ForgoFills();
   shard_.keyspace().pools().workload().ReportTo(&parts.shard->keyspace().pools().workload(),
                                                 Workload::Reads::kAlsoByKey);
-  shard_.services().lacking_features = parts.shard->services().lacking_features;
+  shard_.services().cluster_version = parts.shard->services().cluster_version;
   shard_.feed().Add(this);
   session_.standalone = true;
   session_.transaction = std::make_unique<Transaction>();  // nothing waits

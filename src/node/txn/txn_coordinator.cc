@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "base/cluster_version.h"
 #include "base/hash.h"
-#include "base/release_feature.h"
 #include "base/text.h"
 #include "command/acl/access.h"
 #include "features/scripting/scripting.h"
@@ -61,7 +61,7 @@ std::optional<Route> TxnCoordinator::RouteOf(const Session& client, const Comman
   }
   if (row.way != Way::kNodes && row.way != Way::kLocal) {
     if (state_->cluster_map.primaries.empty()) return Route::Refused(errors::kClusterDown);
-    if (state_->cluster_map.lacks_transactions) return Route::Refused(kAwaitsUpgrade);
+    if (!state_->cluster_map.Has(kFeatureTransactions)) return Route::Refused(kAwaitsUpgrade);
   }
   if (runs_queue) return RouteOfQueue(client);
   if (client.transaction != nullptr) {
@@ -83,7 +83,7 @@ bool TxnCoordinator::MayTryInSlot(const Session& client, const Command& command,
   const std::string_view name = command.spec.name;
   int slot = kNoSlot;
   if (!name.starts_with("eval") || !client.standalone || client.reply_mode != ReplyMode::kOn ||
-      IsObservedHere(client) || (state_->cluster_map.lacking_features & kFeatureShardCalls) != 0 ||
+      IsObservedHere(client) || !state_->cluster_map.Has(kFeatureShardCalls) ||
       !SlotOfCall(command, argv, {}, &slot) || slot == kNoSlot)
     return false;
   return !name.starts_with("evalsha") ||
@@ -101,7 +101,7 @@ std::optional<Route> TxnCoordinator::RouteAcrossSlots(const Session& client, con
   const ClusterMap& cluster_map = state_->cluster_map;
   const bool has_watches = client.cluster != nullptr && client.cluster->watches != nullptr;
   if (client.visiting || client.forward_round != 0 || !client.watches.empty()) return std::nullopt;
-  if (!has_watches && (client.tracking != nullptr || cluster_map.lacks_transactions)) {
+  if (!has_watches && (client.tracking != nullptr || !cluster_map.Has(kFeatureTransactions))) {
     return std::nullopt;
   }
   int slot = kNoSlot;

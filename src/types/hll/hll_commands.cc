@@ -23,8 +23,8 @@ size_t SparseBytesMax(const CommandContext& context, const KeyRef& key) {
 
 void ReplayForCopies(CommandContext& context, const KeyRef& key) {
   const int64_t limit = context.Owner(key).options().limits.hll_sparse_bytes;
-  // Where a transaction tries a command, only `lacking_features` tells of the cluster.
-  if (context.services.lacking_features == nullptr || limit == kSparseBytesOfCopies) return;
+  // Where a transaction tries a command, only `cluster_version` tells of the cluster.
+  if (context.services.cluster_version == nullptr || limit == kSparseBytesOfCopies) return;
   const Entry& entry = *context.Find(key).entry;
   context.Replay({"SET", std::string(key.text), std::string(StringView(entry).text()), "KEEPTTL"});
 }

@@ -1,6 +1,6 @@
 // MC.GET, MC.GETS, MC.GAT, MC.VIVIFY: the commands that return an item.
 
-#include "base/release_feature.h"
+#include "base/cluster_version.h"
 #include "command/pool/fill_read.h"
 #include "command/value_type.h"
 #include "memcached/item_reply.h"
@@ -43,9 +43,8 @@ constexpr CommandSpec kMcGet = {.name = "mc.get",
 // Whether a read may change an item's header here. Where it may not, no write is taken either.
 bool MayMark(const CommandContext& context) {
   const CommandGate& gate = context.services.process->gate;
-  const uint16_t* const lacking = context.services.lacking_features;
   return !context.session.reads_copy && gate.replication_refusal.empty() &&
-         gate.log_failure.empty() && (lacking == nullptr || (*lacking & kFeatureItems) == 0);
+         gate.log_failure.empty() && context.services.MayUse(kFeatureItems);
 }
 
 // Whether this client gets the right to recache: it is the first to find the item stale, or with R

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string>
 
-#include "base/release_feature.h"
+#include "base/cluster_version.h"
 #include "base/text.h"
 #include "command/pool/pool_writes.h"
 #include "command/value_type.h"

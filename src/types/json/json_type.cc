@@ -4,8 +4,8 @@
 
 #include <array>
 
+#include "base/cluster_version.h"
 #include "base/hash.h"
-#include "base/release_feature.h"
 #include "persist/rdb_format.h"
 #include "types/json/json.h"
 #include "types/json/json_value.h"
@@ -49,7 +49,7 @@ void RebuildJson(const Entry& entry, const CommandSink& emit) {
 
 const TypeOps kJsonType = {
     .name = "json",
-    .release_feature = kFeatureJson,
+    .cluster_feature = kFeatureJson,
     .kind_name = [](const Entry&) { return std::string_view("ReJSON-RL"); },
     .encoding = [](const Entry&) { return std::string_view("raw"); },
     .free_value = [](Entry* entry) { ReleaseJsonChunk(JsonChunkOf(*entry)); },

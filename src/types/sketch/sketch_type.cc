@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "base/cluster_version.h"
 #include "base/hash.h"
 #include "base/memory.h"
-#include "base/release_feature.h"
 #include "persist/rdb_format.h"
 
 namespace torc {
@@ -51,7 +51,7 @@ void CopySketch(const Entry& from, Entry* to) {
 
 const TypeOps kSketchType = {
     .name = "sketch",
-    .release_feature = kFeatureSketches,
+    .cluster_feature = kFeatureSketches,
     .kind_name = SketchKindName,
     .encoding = [](const Entry&) { return std::string_view("raw"); },
     .free_value = [](Entry* entry) { delete &SketchBytesOf(*entry); },

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/release_feature.h"
+#include "base/cluster_version.h"
 #include "store/undo_log.h"
 #include "support/engine_harness.h"
 
@@ -141,14 +141,14 @@ TEST_CASE("nothing is marked while a member of the cluster lacks items") {
   EngineHarness engine;
   engine.Run("SET k v");
   engine.TakeEffects();
-  const uint16_t lacking_features = kFeatureItems;
-  engine.shard().services().lacking_features = &lacking_features;
+  const ClusterVersion cluster_version = ClusterVersion::k1;
+  engine.shard().services().cluster_version = &cluster_version;
   for (const std::string_view write : {"MC.SET k F1 v", "MC.MARK k 1 0 0", "MC.VIVIFY other N0"}) {
     CHECK(engine.Run(write).find("upgrade all nodes first") != std::string::npos);
   }
   CHECK(CasOf(engine, "k") != CasOf(engine, "k"));
   CHECK(engine.TakeEffects().empty());
-  engine.shard().services().lacking_features = nullptr;
+  engine.shard().services().cluster_version = nullptr;
 }
 
 }  // namespace

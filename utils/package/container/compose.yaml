@@ -9,7 +9,7 @@
 name: torc
 
 x-node: &node
-  image: torc:0.1.0
+  image: torc:0.2.0
   pull_policy: never # build it with the Dockerfile beside this file
   command:
     - --cluster-enabled

@@ -195,7 +195,7 @@ spec:
         # A node leads slots as soon as it has caught up, and is then reached by its name. DNS may have the name's old address
         # cached for 30 seconds. Several answers in a row have to be right, since each may come from another DNS server.
         - name: wait-for-dns
-          image: torc:0.1.0
+          image: torc:0.2.0
           imagePullPolicy: IfNotPresent
           resources:
             limits:
@@ -233,7 +233,7 @@ spec:
               value: $(POD).torc-nodes.$(NAMESPACE).svc
       containers:
         - name: torc
-          image: torc:0.1.0
+          image: torc:0.2.0
           imagePullPolicy: IfNotPresent
           resources:
             limits:
