@@ -24,7 +24,7 @@ import cxx_text  # noqa: E402
 import pages  # noqa: E402
 
 # (rule, path): the reason why this file of this repository may break this rule.
-EXCEPTIONS = {}
+EXCEPTIONS = {("folder-size", "src/node/txn"): "the coordinator is to get a folder of its own"}
 
 LINES_MAX_SOURCE = 600
 LINES_MAX_HEADER = 350

@@ -424,11 +424,7 @@ void ShardGroups::EndBorrow() {
 // --- Replies
 
 void ShardGroups::TouchUnsettled() {
-  std::erase_if(state_.unsettled, [this](PartitionId partition) {
-    LocalGroup& group = state_.GroupOf(partition);
-    group.listed = group.leading && group.proposed > group.committed;
-    return !group.listed;
-  });
+  state_.ForgetSettled();
   for (const PartitionId partition : state_.unsettled) state_.touched.Add(partition);
 }
 

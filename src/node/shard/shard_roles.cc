@@ -47,6 +47,7 @@ void ShardGroups::Lead(PartitionId partition, Term term) {
   group.leading = true;
   ++state_.role_changes;
   group.term = term;
+  state_.led.Add(partition, term);
   group.committed_index = LogIndex(0);
   group.first_slot = SlotsOf(partition, static_cast<int>(state_.groups.size())).first;
   group.committed = group.proposed;  // units left uncommitted in an earlier term were discarded
@@ -71,6 +72,7 @@ void ShardGroups::Pause(PartitionId partition, uint64_t number) {
 }
 
 PartitionData ShardGroups::StopServing(PartitionId partition) {
+  state_.led.Remove(partition);
   transactions_.Follow(partition);
   state_.events.Drop(partition);
   Keyspace& served = state_.parts.shard->keyspace();

@@ -48,6 +48,28 @@ void ShardState::Failed(GroupWait wait) {
                                          [to = shards[wait.shard], wait] { to->Failed(wait); });
 }
 
+void ShardState::TouchAfterRead(const PartitionSet& partitions) {
+  const MonoUs now = parts.now();
+  const bool reads_by_lease = parts.options->reads_by_lease;
+  for (const PartitionId partition : partitions) {
+    if (!reads_by_lease || !parts.shared_state->LeaseHolds(partition, now)) touched.Add(partition);
+  }
+  ForEachHeld([&](ShardState& shard) {
+    shard.ForgetSettled();
+    for (const PartitionId partition : shard.unsettled) {
+      if (partitions.Has(partition)) touched.Add(partition);
+    }
+  });
+}
+
+void ShardState::ForgetSettled() {
+  std::erase_if(unsettled, [this](PartitionId partition) {
+    LocalGroup& group = GroupOf(partition);
+    group.listed = group.leading && group.proposed > group.committed;
+    return !group.listed;
+  });
+}
+
 void ShardState::AwaitGroup(PartitionId partition, WriteCopies awaited, GroupWait wait) {
   LocalGroup& group = GroupOf(partition);
   if (awaited != WriteCopies::kAll) return group.tail.AwaitUnit(group.proposed, wait);

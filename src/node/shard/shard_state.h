@@ -21,6 +21,7 @@
 #include "node/shard/call_slot.h"
 #include "node/shard/copy_reads.h"
 #include "node/shard/group_tail.h"
+#include "node/shard/led_partitions.h"
 #include "node/shard/metadata_hold.h"
 #include "node/shard/paused_partitions.h"
 #include "node/shard/refused_rounds.h"
@@ -116,6 +117,11 @@ struct ShardState {
   }
   int64_t NowS() const { return parts.clock->WallMs() / 1000; }
 
+  // After a read of these partitions, which held shards lead: touches those that its reply has to wait
+  // for. As a rule they are few.
+  void TouchAfterRead(const PartitionSet& partitions);
+  // Leaves in `unsettled` only the partitions that do have units that are not committed.
+  void ForgetSettled();
   // Makes a reply wait for the group's last unit, which is not committed yet.
   void AwaitGroup(PartitionId partition, WriteCopies awaited, GroupWait wait);
   // Ends a wait of any shard's client: it is satisfied (Met), or can never be (Failed).
@@ -130,6 +136,7 @@ struct ShardState {
   std::vector<LocalGroup> groups;  // by partition
   std::vector<ShardState*> owners =
       std::vector(groups.size(), this);  // likewise; changes with all shards borrowed
+  LedPartitions led{groups.size()};
   std::vector<ToConsensus> outgoing;
   bool has_handed_over = false;  // since that turn
   UnitNumber last_number = 0;

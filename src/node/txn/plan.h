@@ -71,6 +71,12 @@ class Stage {
   Stage& operator=(const Stage&) = delete;
 
   Call& call() const { return *call_; }
+  // The plan's state, which the first stage that asks for it makes.
+  template <typename State>
+  State& StateAs() const {
+    if (call_->state == nullptr) call_->state = std::make_unique<State>();
+    return static_cast<State&>(*call_->state);
+  }
   int number() const { return call_->stage; }
   Argv argv() const { return argv_; }
   const std::string& name() const { return call_->command->full_name; }

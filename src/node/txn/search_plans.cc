@@ -12,8 +12,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/bytes.h"
 #include "base/text.h"
+#include "node/txn/search_gathering.h"
 #include "types/search/search_rounds.h"
 
 namespace torc::cluster {
@@ -25,201 +25,134 @@ constexpr std::string_view kSearchUnanswered = "TRYAGAIN A node does not answer 
 constexpr std::string_view kSearchTooLarge =
     "ERR In a cluster a query can fetch at most 512 MB from the nodes";
 
-// The words of a call's memory, and after them the pieces of the round so far.
-enum SearchWord : uint8_t { kPhaseWord, kRequestWord, kOpenWord, kDeadlineWord, kSearchWordCount };
-// The phases.
-constexpr std::string_view kGathers = "gathers";
-constexpr std::string_view kGathersSingly = "gathers singly";
-constexpr std::string_view kConcludes = "concludes";
-constexpr std::string_view kAwaitsLeader = "awaits leader";
-constexpr std::string_view kDeletes = "deletes";
-
-// A set of partitions is a bit for each.
-std::string PartitionBits(const std::vector<bool>& set) {
-  std::string bits((set.size() + 7) / 8, '\0');
-  for (size_t i = 0; i < set.size(); ++i) bits[i / 8] |= static_cast<char>(set[i] << i % 8);
-  return bits;
-}
-
-bool HasPartitionBit(std::string_view bits, size_t i) {
-  return i / 8 < bits.size() && (bits[i / 8] >> i % 8 & 1) != 0;
-}
-
 SearchClient SearchClientOf(Stage& stage) {
   return {&stage.state().parts.shard->services(), &stage.client(), stage.call().command,
           stage.argv(), stage.rng().Next()};
 }
 
-Words SearchStepArgs(Stage& stage, std::string partitions) {
-  Words args = {std::move(partitions), stage.call().memory[kRequestWord]};
-  args.insert(args.end(), stage.call().args.begin(), stage.call().args.end());
-  return args;
+// Nothing if every partition has a leader.
+std::optional<PartitionId> PartitionWithoutLeader(const ShardState& state) {
+  const ClusterMap& map = state.cluster_map;
+  if (!map.primaries.empty() && std::ranges::none_of(map.nodes, &ClusterNodeView::failed) &&
+      std::ranges::count(map.primaries, ClusterMap::kNobody) == 0)
+    return std::nullopt;
+  for (const PartitionId partition : PartitionSet::All(state.groups.size())) {
+    if (!state.GroupOf(partition).leading && !state.PrimaryElsewhere(partition)) return partition;
+  }
+  return std::nullopt;
 }
 
-// The attempt knows how to wait for a leader: it begins again, as a rule many times.
-void AwaitLeaderOf(Stage& stage, size_t partition) {
-  stage.call().memory[kPhaseWord] = kAwaitsLeader;
-  stage.OnPartition(Step::Op::kCount, partition, {});
+// One call of a command that runs in rounds.
+class SearchPlan final : public PlanState {
+ public:
+  void Advance(Stage& stage);
+
+ private:
+  // What the steps under way are for.
+  enum class Phase : uint8_t {
+    kBegins,
+    kGathers,
+    kGathersSingly,
+    kConcludes,
+    kAwaitsLeader,
+    kDeletes
+  };
+
+  void GoOnWith(Stage& stage, SearchRound round);
+  void Gather(Stage& stage);
+  void AskNodes(Stage& stage);
+  void AwaitLeaderOf(Stage& stage, PartitionId partition);
+  Words StepArgs(Stage& stage, std::string partitions) const;
+  void RenewDeadline(const ShardState& state) {
+    deadline_ = state.parts.now() + state.failover_wait_us();
+  }
+
+  Phase phase_ = Phase::kBegins;
+  std::string request_;
+  std::optional<SearchGathering> gathering_;
+  MonoUs deadline_;
+};
+
+void SearchPlan::Advance(Stage& stage) {
+  switch (phase_) {
+    case Phase::kBegins:
+      return GoOnWith(stage, FirstSearchRound(SearchClientOf(stage)));
+    case Phase::kGathers:
+    case Phase::kGathersSingly:
+      return Gather(stage);
+    case Phase::kConcludes:
+      return GoOnWith(stage, ConcludeSearchRound(SearchClientOf(stage), request_, nullptr));
+    case Phase::kAwaitsLeader:
+      return AskNodes(stage);
+    case Phase::kDeletes:
+      stage.call().drop = Call::Drop::kNamed;
+      return stage.ReplyBy([](ReplyWriter& reply) { reply.Ok(); });
+  }
 }
 
-void AskNodesForOpen(Stage& stage) {
-  stage.call().memory[kPhaseWord] = kGathers;
-  stage.OnNodes(Stage::Nodes::kAllThatAnswer, Step::Op::kSearch,
-                SearchStepArgs(stage, stage.call().memory[kOpenWord]));
-}
-
-void RenewSearchDeadline(Stage& stage) {
-  stage.call().memory[kDeadlineWord] =
-      std::to_string(stage.state().parts.now().value() + stage.state().failover_wait_us());
-}
-
-void GoOnWithRound(Stage& stage, SearchRound round) {
-  Words& memory = stage.call().memory;
+void SearchPlan::GoOnWith(Stage& stage, SearchRound round) {
+  gathering_.reset();
   if (!round.reply.empty()) return stage.Reply(std::move(round.reply));
   if (round.keys.has_value()) {
-    memory = {std::string(kDeletes)};
+    phase_ = Phase::kDeletes;
     for (std::string& key : *round.keys) stage.Ask({"DEL", std::move(key)});
     if (round.keys->empty()) stage.OnPartition(Step::Op::kCount, 0, {});
     return;
   }
-  memory.resize(kSearchWordCount);
   if (round.request.empty()) {
-    memory[kPhaseWord] = kConcludes;
+    phase_ = Phase::kConcludes;
     return stage.Yield();
   }
-  memory[kRequestWord] = std::move(round.request);
-  memory[kOpenWord] = PartitionBits(std::vector<bool>(stage.partition_count(), true));
-  RenewSearchDeadline(stage);
+  request_ = std::move(round.request);
+  gathering_.emplace(stage.partition_count());
+  RenewDeadline(stage.state());
   // The other nodes would work for nothing.
-  for (size_t i = 0; i < stage.partition_count(); ++i) {
-    const PartitionId partition(static_cast<uint16_t>(i));
-    if (!stage.state().GroupOf(partition).leading && !stage.state().PrimaryElsewhere(partition))
-      return AwaitLeaderOf(stage, i);
-  }
-  AskNodesForOpen(stage);
+  const std::optional<PartitionId> unserved = PartitionWithoutLeader(stage.state());
+  unserved.has_value() ? AwaitLeaderOf(stage, *unserved) : AskNodes(stage);
 }
 
-// A piece as it travels, and is kept (types/search/FORMAT.md).
-struct SentPiece {
-  static constexpr size_t kTailBytes = 13;
-
-  static std::string Encode(AnswerPiece piece) {
-    if (piece.kind == AnswerPiece::Kind::kNone) return {};
-    std::string sent = std::move(piece.bytes) + PartitionBits(piece.partitions);
-    ByteWriter writer(&sent);
-    writer.U64(piece.run);
-    writer.U32(piece.number);
-    writer.U8(static_cast<uint8_t>(piece.kind));
-    return sent;
-  }
-
-  SentPiece(std::string_view sent, size_t set_bytes) {
-    if (sent.size() < kTailBytes) return;
-    ByteReader tail(sent.substr(sent.size() - kTailBytes));
-    run = tail.U64();
-    number = tail.U32();
-    kind = static_cast<AnswerPiece::Kind>(tail.U8());
-    if (kind == AnswerPiece::Kind::kBusy) return;
-    if (sent.size() <= kTailBytes + set_bytes) {
-      kind = AnswerPiece::Kind::kNone;
-      return;
-    }
-    size_bytes = sent.size() - set_bytes - kTailBytes;
-    partitions = sent.substr(size_bytes, set_bytes);
-  }
-  bool IsOfSameAnswer(const SentPiece& other) const {
-    return run == other.run && partitions == other.partitions;
-  }
-
-  AnswerPiece::Kind kind = AnswerPiece::Kind::kNone;
-  uint64_t run = 0;
-  uint32_t number = 0;
-  std::string_view partitions;
-  size_t size_bytes = 0;
-};
-
-// A last piece counts if all before it have come, and no other has covered one of its partitions.
-// Returns whether a node has more to send.
-bool TakeSearchAnswers(Stage& stage) {
-  Words& memory = stage.call().memory;
-  bool is_busy = false;
-  for (std::string& answer : stage.answers()) {
-    std::string& open = memory[kOpenWord];
-    const SentPiece piece(answer, open.size());
-    const bool is_last = piece.kind == AnswerPiece::Kind::kLast;
-    is_busy |= piece.kind == AnswerPiece::Kind::kBusy || piece.kind == AnswerPiece::Kind::kMore;
-    if (is_last) {
-      const auto is_open = [](char bits, char open_bits) { return (bits & ~open_bits) == 0; };
-      const auto is_before = [&](const std::string& kept) {
-        return SentPiece(kept, open.size()).IsOfSameAnswer(piece);
-      };
-      if (!std::ranges::equal(piece.partitions, open, is_open) ||
-          std::count_if(memory.begin() + kSearchWordCount, memory.end(), is_before) != piece.number)
-        continue;
-      std::ranges::transform(open, piece.partitions, open.begin(), std::bit_xor<char>());
-    }
-    if (is_last || piece.kind == AnswerPiece::Kind::kMore) memory.push_back(std::move(answer));
-  }
-  return is_busy;
-}
-
-// Of the answers that have come whole.
-Words TakeWholeAnswers(Words* memory) {
-  const size_t set_bytes = (*memory)[kOpenWord].size();
-  const std::span<std::string> kept = std::span(*memory).subspan(kSearchWordCount);
-  std::vector<SentPiece> lasts;
-  for (const std::string& sent : kept) {
-    const SentPiece piece(sent, set_bytes);
-    if (piece.kind == AnswerPiece::Kind::kLast) lasts.push_back(piece);
-  }
-  std::vector<std::pair<std::string*, size_t>> counting;
-  for (std::string& sent : kept) {
-    const SentPiece piece(sent, set_bytes);
-    if (std::ranges::any_of(lasts, [&](const auto& last) { return last.IsOfSameAnswer(piece); }))
-      counting.emplace_back(&sent, piece.size_bytes);
-  }
-  Words pieces;
-  for (const auto& [sent, size_bytes] : counting) {
-    sent->resize(size_bytes);
-    pieces.push_back(std::move(*sent));
-  }
-  return pieces;
-}
-
-void GatherSearch(Stage& stage) {
+void SearchPlan::Gather(Stage& stage) {
   if (stage.PassesOnError()) return;
-  const bool is_busy = TakeSearchAnswers(stage);
-  Words& memory = stage.call().memory;
+  bool is_busy = false;
+  for (std::string& answer : stage.answers()) is_busy |= gathering_->Take(std::move(answer));
   const SearchClient client = SearchClientOf(stage);
-  if (IsSearchOutdated(client, memory[kRequestWord]))
-    return GoOnWithRound(stage, FirstSearchRound(client));
-  std::vector<size_t> open;
-  for (size_t i = 0; i < stage.partition_count(); ++i) {
-    if (HasPartitionBit(memory[kOpenWord], i)) open.push_back(i);
-  }
+  if (IsSearchOutdated(client, request_)) return GoOnWith(stage, FirstSearchRound(client));
+  const PartitionSet& open = gathering_->open();
   if (open.empty()) {
-    Words pieces = TakeWholeAnswers(&memory);
-    return GoOnWithRound(stage, ConcludeSearchRound(client, memory[kRequestWord], &pieces));
+    Words pieces = gathering_->TakeWholeAnswers();
+    return GoOnWith(stage, ConcludeSearchRound(client, request_, &pieces));
   }
   if (is_busy) {
-    std::string timeout = TimeoutOfSearch(client, memory[kRequestWord]);
+    std::string timeout = TimeoutOfSearch(client, request_);
     if (!timeout.empty()) return stage.Reply(std::move(timeout));
-    RenewSearchDeadline(stage);
+    RenewDeadline(stage.state());
     stage.NoteProgress();
   }
-  size_t bytes = 0;
-  for (const std::string& word : memory) bytes += word.size();
-  if (bytes > kSearchBytesMax) return stage.Reply(EncodedError(kSearchTooLarge));
-  if (stage.state().parts.now().value() >= ParseInt64(memory[kDeadlineWord]))
-    return stage.Reply(EncodedError(kSearchUnanswered));
-  if (is_busy && memory[kPhaseWord] == kGathers) return AskNodesForOpen(stage);
-  if (open.size() <= kAskedSinglyMax) {
-    memory[kPhaseWord] = kGathersSingly;
-    for (const size_t partition : open)
-      stage.OnPartition(Step::Op::kSearch, partition, SearchStepArgs(stage, {}));
-    return;
-  }
-  AwaitLeaderOf(stage, open[0]);
+  if (gathering_->size_bytes() > kSearchBytesMax) return stage.Reply(EncodedError(kSearchTooLarge));
+  if (stage.state().parts.now() >= deadline_) return stage.Reply(EncodedError(kSearchUnanswered));
+  if (is_busy && phase_ == Phase::kGathers) return AskNodes(stage);
+  if (open.size() > kAskedSinglyMax) return AwaitLeaderOf(stage, *open.begin());
+  phase_ = Phase::kGathersSingly;
+  for (const PartitionId partition : open)
+    stage.OnPartition(Step::Op::kSearch, partition.value(), StepArgs(stage, {}));
+}
+
+void SearchPlan::AskNodes(Stage& stage) {
+  phase_ = Phase::kGathers;
+  stage.OnNodes(Stage::Nodes::kAllThatAnswer, Step::Op::kSearch,
+                StepArgs(stage, gathering_->open().ToBytes(stage.partition_count())));
+}
+
+// The attempt knows how to wait for a leader: it begins again, as a rule many times.
+void SearchPlan::AwaitLeaderOf(Stage& stage, PartitionId partition) {
+  phase_ = Phase::kAwaitsLeader;
+  stage.OnPartition(Step::Op::kCount, partition.value(), {});
+}
+
+Words SearchPlan::StepArgs(Stage& stage, std::string partitions) const {
+  Words args = {std::move(partitions), request_};
+  args.insert(args.end(), stage.call().args.begin(), stage.call().args.end());
+  return args;
 }
 
 AnswerPiece AnswerForPartitions(const ShardState& state, const Step& step, AskedPartitions asked) {
@@ -229,26 +162,28 @@ AnswerPiece AnswerForPartitions(const ShardState& state, const Step& step, Asked
                            words[1], std::move(asked));
 }
 
-AskedPartitions NoPartitionsOf(const ShardState& state) {
-  return {std::vector<uint64_t>(state.groups.size()), std::vector<bool>(state.groups.size())};
+// Adds those of the `wanted` partitions that the shard serves.
+void AddServedPartitions(ShardState& shard, const PartitionSet& wanted, AskedPartitions* asked) {
+  const PartitionSet led = shard.led.set() & wanted;
+  for (const PartitionId partition : led)
+    asked->terms[partition.value()] = shard.led.TermOf(partition).value();
+  asked->readable.AddAll(led);
+  if (shard.paused.empty() && shard.locks.empty()) return;
+  LockSet whole;
+  whole.AddWhole(LockMode::kShared);
+  for (const PartitionId partition : led) {
+    const bool is_paused = shard.paused.Has(partition);
+    if (is_paused) asked->terms[partition.value()] = 0;
+    if (is_paused || (shard.locks.Has(partition) && shard.locks.BlockedSince(partition, whole)))
+      asked->readable.Remove(partition);
+  }
 }
 
 }  // namespace
 
 void PlanSearch(Stage& stage) {
-  Words& memory = stage.call().memory;
-  if (stage.call().is_inside) {
-    return stage.ReplyBy([](ReplyWriter& reply) { reply.Error(kSearchInsideTransaction); });
-  }
-  if (stage.number() == 0) return GoOnWithRound(stage, FirstSearchRound(SearchClientOf(stage)));
-  if (memory[kPhaseWord] == kGathers || memory[kPhaseWord] == kGathersSingly)
-    return GatherSearch(stage);
-  if (memory[kPhaseWord] == kConcludes)
-    return GoOnWithRound(stage,
-                         ConcludeSearchRound(SearchClientOf(stage), memory[kRequestWord], nullptr));
-  if (memory[kPhaseWord] == kAwaitsLeader) return AskNodesForOpen(stage);
-  stage.call().drop = Call::Drop::kNamed;
-  stage.ReplyBy([](ReplyWriter& reply) { reply.Ok(); });
+  if (stage.call().is_inside) return stage.Reply(EncodedError(kSearchInsideTransaction));
+  stage.StateAs<SearchPlan>().Advance(stage);
 }
 
 void PlanDeleteDocument(Stage& stage) {
@@ -289,32 +224,21 @@ std::string AnswerSearchOfNode(ShardState* state, const Step& step) {
   if (step.args.empty()) return {};
   if (step.args.size() == 2)
     return AnswerCursorRequest(state->parts.shard->services(), step.args[1]);
-  LockSet whole;
-  whole.AddWhole(LockMode::kShared);
-  AskedPartitions asked = NoPartitionsOf(*state);
-  for (size_t i = 0; i < asked.terms.size(); ++i) {
-    const PartitionId partition(static_cast<uint16_t>(i));
-    ShardState& owner = state->Of(partition);
-    if (!HasPartitionBit(step.args[0], i) || !owner.groups[i].leading ||
-        owner.paused.Has(partition))
-      continue;
-    asked.terms[i] = owner.groups[i].term.value();
-    asked.readable[i] = !(owner.locks.Has(partition) && owner.locks.BlockedSince(partition, whole));
-  }
+  const size_t count = state->groups.size();
+  const PartitionSet wanted = PartitionSet::FromBytes(step.args[0], count);
+  AskedPartitions asked{std::vector<uint64_t>(count)};
+  for (ShardState* shard : state->shards) AddServedPartitions(*shard, wanted, &asked);
   AnswerPiece piece = AnswerForPartitions(*state, step, std::move(asked));
-  for (size_t i = 0; piece.kind == AnswerPiece::Kind::kLast && i < piece.partitions.size(); ++i) {
-    if (piece.partitions[i]) state->touched.Add(PartitionId(static_cast<uint16_t>(i)));
-  }
-  return SentPiece::Encode(std::move(piece));
+  if (piece.kind == AnswerPiece::Kind::kLast) state->TouchAfterRead(piece.partitions);
+  return EncodeAnswerPiece(std::move(piece), count);
 }
 
 std::string AnswerSearchOfPartition(const ShardState& state, PartitionId partition,
                                     const Step& step) {
-  AskedPartitions asked = NoPartitionsOf(state);
+  AskedPartitions asked{.terms = std::vector<uint64_t>(state.groups.size()), .only = partition};
   asked.terms[partition.value()] = state.GroupOf(partition).term.value();
-  asked.readable[partition.value()] = true;
-  asked.only = partition;
-  return SentPiece::Encode(AnswerForPartitions(state, step, std::move(asked)));
+  asked.readable.Add(partition);
+  return EncodeAnswerPiece(AnswerForPartitions(state, step, std::move(asked)), state.groups.size());
 }
 
 }  // namespace torc::cluster

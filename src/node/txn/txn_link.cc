@@ -10,7 +10,7 @@ void PostTxnMessage(ShardState* state, ShardAddress to, TxnMessage&& message) {
                              .term = Term(to.shard),
                              .number = to.node.value(),
                              .payload = EncodeTxnMessage(message),
-                             .may_stream = MayStream(message.kind)});
+                             .may_stream = MayStream(message)});
 }
 
 void SendEvents(ShardState* state, const Words& events) {

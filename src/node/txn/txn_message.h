@@ -212,8 +212,11 @@ struct TxnMessage {
 
 // Whether such messages may go straight from shard to shard (replicas/txn_streams.h). They stay correct
 // if one overtakes another: at worst a lock or an interest is kept until its time is up.
-constexpr bool MayStream(TxnMessage::Kind kind) {
+inline bool MayStream(const TxnMessage& message) {
   using enum TxnMessage::Kind;
+  const TxnMessage::Kind kind = message.kind;
+  if (kind == kNodeCall) return !message.steps.empty() && message.steps[0].op == Step::Op::kSearch;
+  if (kind == kNodeAnswer) return message.verdict == TxnMessage::Verdict::kOk;
   return kind <= kApplied || kind == kAnswer || kind >= kTouched;
 }
 

@@ -128,8 +128,8 @@ bool DeleteDocuments(CommandContext& context, const IndexSpec& spec) {
     context.reply.Error("ERR In a cluster FT.DROPINDEX DD cannot be part of a transaction");
     return false;
   }
-  const PartitionMask all(static_cast<size_t>(context.services.process->dataset->partition_count()),
-                          true);
+  const PartitionSet all =
+      PartitionSet::All(static_cast<size_t>(context.services.process->dataset->partition_count()));
   const auto shards = Indexes::Of(context.services)
                           .CatchUp(context.services, spec, all, Indexes::Patience::kToTheEnd);
   if (!shards.ok()) {

@@ -121,16 +121,15 @@ void WriteAbsentFigures(CountedMap& map) {
 }  // namespace
 
 IndexFigures FiguresOfIndex(const IndexSpec& spec, std::span<ShardIndexes* const> shards,
-                            const PartitionMask& mask) {
+                            const PartitionSet& mask) {
   using enum IndexFigures::Count;
   IndexFigures figures;
   auto& counts = figures.counts;
   for (ShardIndexes* shard : shards) {
     shard->keyspace().usage().EndWrites();
-    shard->FindTables(spec.db);
+    shard->FindTables(spec.db, shard->partitions());
     const ShardIndex& index = shard->Of(spec);
-    for (const PartitionId partition : shard->partitions()) {
-      if (!mask[partition.value()]) continue;
+    for (const PartitionId partition : shard->partitions() & mask) {
       const ShardIndex::Part& part = index.part(partition);
       const size_t keys = shard->keyspace().partitions().KeyCount(spec.db, partition);
       const double share =
@@ -141,7 +140,7 @@ IndexFigures FiguresOfIndex(const IndexSpec& spec, std::span<ShardIndexes* const
       counts[kPartitionsUnscanned] += part.is_scanned ? 0 : 1;
     }
     for (const DocumentDraft& draft : index.backlog())
-      counts[kDocuments] += mask[draft.document().partition.value()] ? 1U : 0U;
+      counts[kDocuments] += mask.Has(draft.document().partition) ? 1U : 0U;
     counts[kDocumentIds] += index.documents().size();
     counts[kTerms] += index.terms().size();
     counts[kPostings] += index.terms().posting_count();

@@ -41,7 +41,7 @@ inline std::string CursorOwnerPrefixOf(const IndexSpec& spec) {
 }
 
 IndexFigures FiguresOfIndex(const IndexSpec& spec, std::span<ShardIndexes* const> shards,
-                            const PartitionMask& mask);
+                            const PartitionSet& mask);
 void ReplyIndexInfo(const IndexSpec& spec, const IndexFigures& figures, const CursorTable& cursors,
                     ReplyWriter& reply);
 

@@ -54,17 +54,18 @@ bool HasNoRoomForIndex(const Services& services, const ShardIndexes& shard) {
 // What some steps of work have left of the wait for an index.
 enum class IndexLag : uint8_t { kNone, kWork, kRoom };
 
-IndexLag CatchUpSome(const Services& services, const IndexSpec& spec, const PartitionMask& mask,
+IndexLag CatchUpSome(const Services& services, const IndexSpec& spec, const PartitionSet& mask,
                      const std::vector<ShardIndexes*>& shards) {
   constexpr int kStepsMax = 8;
   const UnixMs now = services.keyspace->now();
   int steps = 0;
   for (ShardIndexes* shard : shards) {
     shard->keyspace().usage().EndWrites();
-    shard->FindTables(spec.db);
+    shard->FindTables(spec.db, mask);
     ShardIndex& index = shard->Of(spec);
-    for (const PartitionId partition : shard->partitions()) {
-      if (!mask[partition.value()] || index.part(partition).is_scanned) continue;
+    for (const PartitionId partition :
+         index.is_scanned() ? PartitionSet() : shard->partitions() & mask) {
+      if (index.part(partition).is_scanned) continue;
       if (HasNoRoomForIndex(services, *shard)) return IndexLag::kRoom;
       while (steps < kStepsMax && !shard->IsScanned(index, partition, now)) ++steps;
     }
@@ -147,10 +148,10 @@ void Indexes::Install(Record record, ShardIndexes::Existing existing) {
   const Dataset& dataset = *process_->dataset;
   while (shards_.size() < dataset.shards().size()) {
     Keyspace* const keyspace = dataset.shards()[shards_.size()];
-    std::vector<PartitionId> partitions;
+    PartitionSet partitions;
     for (int i = 0; i < dataset.partition_count(); ++i) {
       const PartitionId partition(static_cast<uint16_t>(i));
-      if (&dataset.Owner(partition) == keyspace) partitions.push_back(partition);
+      if (&dataset.Owner(partition) == keyspace) partitions.Add(partition);
     }
     shards_.push_back(std::make_unique<ShardIndexes>(keyspace, std::move(partitions)));
     jobs_.emplace_back(&job_count_);
@@ -292,7 +293,7 @@ void Indexes::EndQueries() {
 
 StatusOr<std::unique_ptr<QueryJob>> Indexes::NewJob(const Services& services,
                                                     const std::shared_ptr<const IndexSpec>& spec,
-                                                    Argv argv, PartitionMask mask,
+                                                    Argv argv, PartitionSet mask,
                                                     int64_t slice_us) {
   if (slice_us > 0 && jobs(services).is_full()) return std::unique_ptr<QueryJob>();
   Clock& clock = *process_->clock;
@@ -304,20 +305,17 @@ StatusOr<std::unique_ptr<QueryJob>> Indexes::NewJob(const Services& services,
                                     services.keyspace->now());
 }
 
-std::vector<ShardIndexes*> Indexes::ShardsOf(const PartitionMask& mask) const {
+std::vector<ShardIndexes*> Indexes::ShardsOf(const PartitionSet& mask) const {
   std::vector<ShardIndexes*> shards;
   for (const auto& shard : shards_) {
-    if (std::ranges::any_of(shard->partitions(),
-                            [&](PartitionId one) { return mask[one.value()]; }))
-      shards.push_back(shard.get());
+    if (!(shard->partitions() & mask).empty()) shards.push_back(shard.get());
   }
   return shards;
 }
 
 StatusOr<std::vector<ShardIndexes*>> Indexes::CatchUp(const Services& services,
                                                       const IndexSpec& spec,
-                                                      const PartitionMask& mask,
-                                                      Patience patience) {
+                                                      const PartitionSet& mask, Patience patience) {
   const std::vector<ShardIndexes*> shards = ShardsOf(mask);
   const bool may_wait = patience == Patience::kOneSlice;
   std::optional<int64_t> end_ns;

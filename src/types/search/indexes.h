@@ -68,13 +68,13 @@ class Indexes final : public IndexControl {
   // kUnavailable, only with kOneSlice: it is to be asked again. Other messages are for the client.
   enum class Patience : uint8_t { kOneSlice, kToTheEnd };
   StatusOr<std::vector<ShardIndexes*>> CatchUp(const Services& services, const IndexSpec& spec,
-                                               const PartitionMask& mask, Patience patience);
+                                               const PartitionSet& mask, Patience patience);
   // A job with views of the index. Null if it has to be asked for again: the index is not up to date
   // after a slice of work on that, or the shard has too many jobs. Never so with a slice of 0.
   StatusOr<std::unique_ptr<QueryJob>> NewJob(const Services& services,
                                              const std::shared_ptr<const IndexSpec>& spec,
-                                             Argv argv, PartitionMask mask, int64_t slice_us);
-  std::vector<ShardIndexes*> ShardsOf(const PartitionMask& mask) const;
+                                             Argv argv, PartitionSet mask, int64_t slice_us);
+  std::vector<ShardIndexes*> ShardsOf(const PartitionSet& mask) const;
 
   std::vector<std::string> Save() const override;
   Status Load(std::string_view saved) override;

@@ -14,9 +14,8 @@
 namespace torc {
 namespace {
 
-PartitionMask AllPartitionsOf(const Services& services) {
-  PartitionMask all(static_cast<size_t>(services.process->dataset->partition_count()), true);
-  return all;
+PartitionSet AllPartitionsOf(const Services& services) {
+  return PartitionSet::All(static_cast<size_t>(services.process->dataset->partition_count()));
 }
 
 QueryJobs::Key JobKeyOf(const Session& session) {
@@ -171,7 +170,7 @@ void Info(CommandContext& context, ArgCursor /*args*/) {
   if (spec == nullptr) return;
   context.TellsData();
   Indexes& indexes = Indexes::Of(context.services);
-  const PartitionMask all = AllPartitionsOf(context.services);
+  const PartitionSet all = AllPartitionsOf(context.services);
   ReplyIndexInfo(*spec, FiguresOfIndex(*spec, indexes.ShardsOf(all), all), indexes.cursors(),
                  context.reply);
 }

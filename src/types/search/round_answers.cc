@@ -103,8 +103,8 @@ void AnswerWithHits(QueryJob& job, const RoundRequest& request, AnswerParts& par
 
 // Whether the node has led the job's partitions all the time, and they are still asked for.
 bool StillLeads(const QueryJob& job, const AskedPartitions& asked) {
-  for (size_t i = 0; i < job.mask().size(); ++i) {
-    if (job.mask()[i] && job.terms[i] != asked.terms[i]) return false;
+  for (const PartitionId partition : job.mask()) {
+    if (job.terms[partition.value()] != asked.terms[partition.value()]) return false;
   }
   return true;
 }
@@ -152,7 +152,7 @@ AnswerPiece AnswerSearchRound(const Services& services, DbIndex db, Argv argv,
   if (const QueryJob* const job = jobs.Find(key); job != nullptr && StillLeads(*job, asked))
     return NextPieceOf(jobs, key, slice_us);
   jobs.Remove(key);
-  if (std::ranges::count(asked.readable, true) == 0) return {};
+  if (asked.readable.empty()) return {};
   const auto at_once = [&](const SearchAnswer& answer) {
     return AnswerPiece{AnswerPiece::Kind::kLast, asked.readable, 0, 0, EncodeSearchAnswer(answer)};
   };

@@ -13,6 +13,7 @@
 
 #include "base/ids.h"
 #include "command/arg_cursor.h"
+#include "ds/partition_set.h"
 
 namespace torc {
 
@@ -73,14 +74,14 @@ std::string UnansweredCursorRequest(const Services& services, std::string_view r
 struct AskedPartitions {
   // By partition: the term in which this node leads it, if it is asked for; else 0.
   std::vector<uint64_t> terms{};
-  std::vector<bool> readable{};       // those of them that no transaction has locked
+  PartitionSet readable{};            // those of them that no transaction has locked
   std::optional<PartitionId> only{};  // if the step is a partition's
 };
 
 struct AnswerPiece {
   enum class Kind : char { kNone = '-', kBusy = '~', kMore = '>', kLast = '+' };
   Kind kind = Kind::kNone;  // kNone: this node has no such index, or none of the partitions
-  std::vector<bool> partitions{};
+  PartitionSet partitions{};
   uint64_t run = 0;     // the same for all pieces of an answer
   uint32_t number = 0;  // of those before it
   std::string bytes{};

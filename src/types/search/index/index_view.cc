@@ -4,7 +4,7 @@
 
 namespace torc {
 
-IndexView::IndexView(ShardIndexes* shard, const IndexSpec& spec, const PartitionMask* mask,
+IndexView::IndexView(ShardIndexes* shard, const IndexSpec& spec, const PartitionSet* mask,
                      UnixMs now)
     : shard_(shard),
       index_(&shard->Of(spec)),
@@ -33,8 +33,7 @@ void IndexView::Release(Pace& pace) {
 const IndexView::Totals& IndexView::totals() {
   if (totals_) return *totals_;
   totals_ = Totals{};
-  for (const PartitionId partition : shard_->partitions()) {
-    if (!(*mask_)[partition.value()]) continue;
+  for (const PartitionId partition : shard_->partitions() & *mask_) {
     totals_->document_count += index_->part(partition).document_count;
     totals_->length += index_->part(partition).length;
   }
@@ -60,7 +59,7 @@ const Entry* IndexView::EntryOf(DocumentId id) const {
 }
 
 bool IndexView::Resume() {
-  if (!is_lost_) shard_->FindTables(index_->spec().db);
+  if (!is_lost_) shard_->FindTables(index_->spec().db, *mask_);
   return !is_lost_;
 }
 

@@ -19,9 +19,6 @@
 
 namespace torc {
 
-// By partition: whether a query is about it.
-using PartitionMask = std::vector<bool>;
-
 class IndexView {
  public:
   struct Totals {
@@ -30,7 +27,7 @@ class IndexView {
   };
 
   // The index is exact for the mask. The shard and the mask must outlive the view.
-  IndexView(ShardIndexes* shard, const IndexSpec& spec, const PartitionMask* mask, UnixMs now);
+  IndexView(ShardIndexes* shard, const IndexSpec& spec, const PartitionSet* mask, UnixMs now);
   ~IndexView();
   IndexView(const IndexView&) = delete;
   IndexView& operator=(const IndexView&) = delete;
@@ -41,7 +38,7 @@ class IndexView {
   // Expired ones too.
   bool Has(DocumentId id) const {
     const Document& document = index_->documents()[id];
-    if (!(*mask_)[document.partition.value()]) return false;
+    if (!mask_->Has(document.partition)) return false;
     if (changed_.empty()) return index_->IsCurrent(document);
     const auto changed = changed_.find(id);
     return changed == changed_.end() ? index_->IsCurrent(document) : changed->second != nullptr;
@@ -69,14 +66,14 @@ class IndexView {
 
   // --- For the index
   uint64_t serial() const { return serial_; }
-  bool Covers(PartitionId partition) const { return !is_lost_ && (*mask_)[partition.value()]; }
+  bool Covers(PartitionId partition) const { return !is_lost_ && mask_->Has(partition); }
   // Before a document comes (`entry` is null), changes or goes.
   void NoteChange(DocumentId id, const Entry* entry);
 
  private:
   ShardIndexes* shard_;
   ShardIndex* index_;
-  const PartitionMask* mask_;
+  const PartitionSet* mask_;
   UnixMs now_;
   uint64_t serial_;
   std::function<void()> on_unreadable_;

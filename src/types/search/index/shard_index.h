@@ -83,7 +83,8 @@ class ShardIndex {
   // The first scan has ended, or cannot go on.
   void NoteBuilt();
   // Call it after work on the scan was tried. True if that is stalled (build_watch.h).
-  bool LookAtBuild(int64_t now_ms) { return build_.Look(unscanned_count_ > 0, now_ms); }
+  bool LookAtBuild(int64_t now_ms) { return build_.Look(!is_scanned(), now_ms); }
+  bool is_scanned() const { return unscanned_count_ == 0; }
 
   // Returns its serial number.
   uint64_t AddView(IndexView* view);

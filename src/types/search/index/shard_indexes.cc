@@ -60,7 +60,7 @@ class ShardIndexes::Watch final : public TableObserver {
   uint32_t serial_;
 };
 
-ShardIndexes::ShardIndexes(Keyspace* keyspace, std::vector<PartitionId> partitions)
+ShardIndexes::ShardIndexes(Keyspace* keyspace, PartitionSet partitions)
     : keyspace_(keyspace), partitions_(std::move(partitions)) {}
 
 ShardIndexes::~ShardIndexes() {
@@ -73,7 +73,7 @@ void ShardIndexes::Add(const std::shared_ptr<const IndexSpec>& spec, Existing ex
   const KeyspaceOptions& options = keyspace_->options();
   Database& database = databases_[spec->db];
   database.places.resize(static_cast<size_t>(options.partition_count));
-  FindTables(spec->db);
+  FindTables(spec->db, partitions_);
   auto index = std::make_unique<ShardIndex>(spec, database.places.size(), options.hash_seed);
   for (const PartitionId partition : partitions_) {
     if (const Watch* const watch = database.places[partition.value()].watch.get())
@@ -96,12 +96,13 @@ void ShardIndexes::Drop(const IndexSpec& spec) {
 }
 
 void ShardIndexes::AddPartition(PartitionId partition) {
-  partitions_.insert(std::ranges::upper_bound(partitions_, partition), partition);
-  for (const auto& [db, database] : databases_) FindTables(db);
+  partitions_.Add(partition);
+  for (const auto& [db, database] : databases_) FindTables(db, partitions_);
 }
 
 void ShardIndexes::RemovePartition(PartitionId partition) {
-  if (std::erase(partitions_, partition) == 0) return;
+  if (!partitions_.Has(partition)) return;
+  partitions_.Remove(partition);
   for (auto& [db, database] : databases_) Attach(database, partition, nullptr);
 }
 
@@ -126,24 +127,25 @@ void ShardIndexes::Attach(Database& database, PartitionId partition, PartitionTa
 }
 
 // A partition's keys are in the keyspace that clients see or in its twin, never in both.
-void ShardIndexes::FindTables(DbIndex db) {
-  Database& database = databases_.at(db);
+void ShardIndexes::FindTable(DbIndex db, Database& database, PartitionId partition) {
   Keyspace* const twin = keyspace_->partitions().twin();
-  for (const PartitionId partition : partitions_) {
-    Place& place = database.places[partition.value()];
-    place.keyspace = keyspace_;
-    PartitionTable* table = keyspace_->TableOf(db, partition);
-    if (twin != nullptr && (table == nullptr || !table->has_keys())) {
-      if (PartitionTable* const copy = twin->TableOf(db, partition); copy && copy->has_keys()) {
-        place.keyspace = twin;
-        table = copy;
-      }
+  Place& place = database.places[partition.value()];
+  place.keyspace = keyspace_;
+  PartitionTable* table = keyspace_->TableOf(db, partition);
+  if (twin != nullptr && (table == nullptr || !table->has_keys())) {
+    if (PartitionTable* const copy = twin->TableOf(db, partition); copy && copy->has_keys()) {
+      place.keyspace = twin;
+      table = copy;
     }
-    const bool is_same = table == nullptr
-                             ? place.watch == nullptr
-                             : place.watch != nullptr && table->observer == place.watch;
-    if (!is_same) Attach(database, partition, table);
   }
+  const bool is_same = table == nullptr ? place.watch == nullptr
+                                        : place.watch != nullptr && table->observer == place.watch;
+  if (!is_same) Attach(database, partition, table);
+}
+
+void ShardIndexes::FindTables(DbIndex db, const PartitionSet& partitions) {
+  Database& database = databases_.at(db);
+  for (const PartitionId partition : partitions_& partitions) FindTable(db, database, partition);
 }
 
 bool ShardIndexes::IsScanned(ShardIndex& index, PartitionId partition, UnixMs now) {
@@ -175,7 +177,10 @@ bool ShardIndexes::IsRefreshed(ShardIndex& index, UnixMs now) {
   const std::optional<std::string> due = index.DueKey(now);
   if (!due) return true;
   const PartitionId partition = keyspace_->Ref(*due).partition;
-  const Entry* const entry = EntryOf(index.spec().db, partition, *due);
+  const DbIndex db = index.spec().db;
+  // The key may be outside the partitions whose tables the caller has found.
+  if (partitions_.Has(partition)) FindTable(db, databases_.at(db), partition);
+  const Entry* const entry = EntryOf(db, partition, *due);
   const bool is_covered = entry != nullptr && index.spec().Covers(*entry);
   is_covered ? index.Update(partition, *entry, now) : index.Remove(*due);
   return false;
@@ -207,7 +212,7 @@ bool ShardIndexes::Work(const std::function<bool()>& is_over, bool is_full) {
   }
   // Each index gets a step at least, so that a large one does not starve those after it.
   for (auto& [db, database] : databases_) {
-    FindTables(db);
+    FindTables(db, partitions_);
     for (const auto& index : database.indexes) has_more |= WorkOn(*index, is_over, is_full);
   }
   return has_more;

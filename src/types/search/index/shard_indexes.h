@@ -8,6 +8,7 @@
 #include <memory>
 #include <vector>
 
+#include "ds/partition_set.h"
 #include "store/keyspace.h"
 #include "types/search/index/shard_index.h"
 
@@ -16,7 +17,7 @@ namespace torc {
 class ShardIndexes {
  public:
   // `partitions`: those of the shard. The keyspace must outlive all calls but the destructor's.
-  ShardIndexes(Keyspace* keyspace, std::vector<PartitionId> partitions);
+  ShardIndexes(Keyspace* keyspace, PartitionSet partitions);
   ~ShardIndexes();
   ShardIndexes(const ShardIndexes&) = delete;
   ShardIndexes& operator=(const ShardIndexes&) = delete;
@@ -27,13 +28,13 @@ class ShardIndexes {
   ShardIndex& Of(const IndexSpec& spec);
 
   Keyspace& keyspace() const { return *keyspace_; }
-  const std::vector<PartitionId>& partitions() const { return partitions_; }
+  const PartitionSet& partitions() const { return partitions_; }
   // The keys of a partition that is added are scanned, like those of a table that was replaced.
   void AddPartition(PartitionId partition);
   void RemovePartition(PartitionId partition);
 
-  // Finds out which tables stand in the places of a database. It holds until the keyspace changes.
-  void FindTables(DbIndex db);
+  // Finds out which tables hold these partitions of a database. It holds until the keyspace changes.
+  void FindTables(DbIndex db, const PartitionSet& partitions);
   // After FindTables: whether the partition is scanned, and whether the backlog is written and all
   // hashes of which a field has expired are read again. If not, they do some microseconds of the work.
   bool IsScanned(ShardIndex& index, PartitionId partition, UnixMs now);
@@ -62,11 +63,12 @@ class ShardIndexes {
     std::vector<Place> places;  // by partition
   };
 
+  void FindTable(DbIndex db, Database& database, PartitionId partition);
   void Attach(Database& database, PartitionId partition, PartitionTable* table);
   bool WorkOn(ShardIndex& index, const std::function<bool()>& is_over, bool is_full);
 
   Keyspace* keyspace_;
-  std::vector<PartitionId> partitions_;
+  PartitionSet partitions_;
   std::map<DbIndex, Database> databases_;  // those with indexes
   std::vector<std::unique_ptr<ShardIndex>> dropped_;
   uint32_t last_serial_ = 0;

@@ -9,7 +9,7 @@
 namespace torc {
 
 QueryJob::QueryJob(Clock* clock, std::shared_ptr<const IndexSpec> spec, Argv argv,
-                   std::span<ShardIndexes* const> shards, PartitionMask mask, UnixMs now)
+                   std::span<ShardIndexes* const> shards, PartitionSet mask, UnixMs now)
     : clock_(clock),
       spec_(std::move(spec)),
       words_(argv.begin(), argv.end()),

@@ -38,7 +38,7 @@ class QueryJob final : public Pace {
 
   // Opens the views at once. The clock must outlive it.
   QueryJob(Clock* clock, std::shared_ptr<const IndexSpec> spec, Argv argv,
-           std::span<ShardIndexes* const> shards = {}, PartitionMask mask = {}, UnixMs now = {});
+           std::span<ShardIndexes* const> shards = {}, PartitionSet mask = {}, UnixMs now = {});
   QueryJob(const QueryJob&) = delete;
   QueryJob& operator=(const QueryJob&) = delete;
   // Its body has returned.
@@ -56,7 +56,7 @@ class QueryJob final : public Pace {
   int64_t last_run_ns() const { return last_run_ns_; }
   // Of all slices but the last.
   int64_t earlier_ns() const { return earlier_ns_; }
-  const PartitionMask& mask() const { return mask_; }
+  const PartitionSet& mask() const { return mask_; }
   Buffer& output() { return output_; }
 
   // The query has begun earlier than its job.
@@ -87,7 +87,7 @@ class QueryJob final : public Pace {
   std::shared_ptr<const IndexSpec> spec_;
   std::vector<std::string> words_;
   std::vector<std::string_view> argv_;
-  PartitionMask mask_;
+  PartitionSet mask_;
   std::deque<IndexView> views_;
   std::unique_ptr<Fiber> fiber_;
   Body body_;

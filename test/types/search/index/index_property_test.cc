@@ -66,7 +66,7 @@ class IndexedShard {
     return AnswerSearchRound(
         services(), DbIndex(0), argv,
         EncodeRoundRequest({kind, Lowercase(argv[0]), spec.name, spec.fingerprint, random}),
-        {{1, 1, 1}, {true, true, true}});
+        {{1, 1, 1}, PartitionSet::All(3)});
   }
   void Change();
   void Disturb();
