@@ -201,6 +201,7 @@ constexpr MetricName kCounters[] = {
     {"cluster_stats_copy_lease_reads", "torc_cluster_copy_lease_reads_total"},
     {"cluster_stats_copy_lease_suspensions", "torc_cluster_copy_lease_suspensions_total"},
     {"cluster_stats_transactions", "torc_cluster_transactions_total"},
+    {"cluster_stats_transactions_batched", "torc_cluster_transactions_batched_total"},
     {"cluster_stats_transaction_conflicts", "torc_cluster_transaction_conflicts_total"},
     {"cluster_stats_transaction_retries", "torc_cluster_transaction_retries_total"},
     {"cluster_stats_lock_wait_us", "torc_cluster_lock_wait_seconds_total", kFromUs},

@@ -93,6 +93,7 @@ class SharedNodeState {
   std::atomic<uint64_t> hot_key_recalls = 0;
   std::atomic<int64_t> leases_keys_from_us = INT64_MIN;  // see KeyLeases::Suspend
   std::atomic<uint64_t> transactions = 0;
+  std::atomic<uint64_t> transactions_batched = 0;
   std::atomic<uint64_t> transaction_conflicts = 0;
   std::atomic<uint64_t> transaction_retries = 0;
   std::atomic<uint64_t> lock_wait_us = 0;

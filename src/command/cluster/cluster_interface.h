@@ -155,6 +155,7 @@ struct ClusterFigures {
   uint64_t copy_lease_reads = 0;        // keys
   uint64_t copy_lease_suspensions = 0;  // because writes kept waiting for this node
   uint64_t transactions = 0;            // coordinated here, and committed
+  uint64_t transactions_batched = 0;
   uint64_t transaction_conflicts = 0;
   uint64_t transaction_retries = 0;  // for any reason
   uint64_t lock_wait_us = 0;         // of any node's transactions, at this one

@@ -283,6 +283,7 @@ void Info(CommandContext& context, ArgCursor args) {
   line("cluster_stats_copy_lease_reads", figures.copy_lease_reads);
   line("cluster_stats_copy_lease_suspensions", figures.copy_lease_suspensions);
   line("cluster_stats_transactions", figures.transactions);
+  line("cluster_stats_transactions_batched", figures.transactions_batched);
   line("cluster_stats_transaction_conflicts", figures.transaction_conflicts);
   line("cluster_stats_transaction_retries", figures.transaction_retries);
   line("cluster_stats_lock_wait_us", figures.lock_wait_us);

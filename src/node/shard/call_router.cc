@@ -488,6 +488,7 @@ ClusterFigures CallRouter::figures() const {
           .copy_lease_reads = shared_state.copy_leases.keys_read,
           .copy_lease_suspensions = shared_state.copy_leases.suspensions,
           .transactions = shared_state.transactions,
+          .transactions_batched = shared_state.transactions_batched,
           .transaction_conflicts = shared_state.transaction_conflicts,
           .transaction_retries = shared_state.transaction_retries,
           .lock_wait_us = shared_state.lock_wait_us,

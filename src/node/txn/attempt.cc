@@ -33,6 +33,12 @@ void DropRepeatedLocks(LockRequest* locks) {
 
 }  // namespace
 
+void KnownLocks::Add(PartitionId partition, const LockRequest& locks) {
+  LockRequest& known = partitions[partition];
+  known.keys.insert(known.keys.end(), locks.keys.begin(), locks.keys.end());
+  known.whole = std::max(known.whole, locks.whole);
+}
+
 Attempt::Attempt(Parts parts)
     : parts_(parts),
       time_(parts.link->state().parts.shard->now()),
@@ -51,13 +57,11 @@ uint64_t Attempt::Add(PartitionId partition, Step step, LockRequest locks, std::
   Party& party = parties_[partition];
   TORC_CHECK(party.then != TxnMessage::Then::kPrepare, "no step follows the last");
   if (party.next.steps.empty()) unsent_.push_back(partition);
-  LockRequest& known = parts_.known->partitions[partition];
-  known.keys.insert(known.keys.end(), locks.keys.begin(), locks.keys.end());
+  parts_.known->Add(partition, locks);
   for (auto& [key, mode] : locks.keys) {
     party.next.locks.keys.emplace_back(std::move(key), mode);
     party.may_write |= mode == LockMode::kExclusive;
   }
-  known.whole = std::max(known.whole, locks.whole);
   party.next.locks.whole = std::max(party.next.locks.whole, locks.whole);
   party.may_write |= locks.whole == LockMode::kExclusive;
   const uint64_t number = ++last_serial_;

@@ -20,8 +20,16 @@ namespace torc::cluster {
 
 // The locks that attempts of a transaction have asked for. A key may repeat.
 struct KnownLocks {
+  void Add(PartitionId partition, const LockRequest& locks);
   std::map<PartitionId, LockRequest> partitions;
 };
+
+// Whoever makes attempts has so many numbers for them, from a multiple of this on.
+inline constexpr uint64_t kAttemptNumbers = uint64_t{1} << 20;
+// A wait of many days comes round to old numbers, long after their messages have died.
+inline TxnId AttemptIdOf(TxnId owner, uint64_t attempt_count) {
+  return {owner.origin, owner.number + 1 + attempt_count % (kAttemptNumbers - 1)};
+}
 
 class Attempt {
  public:

@@ -112,6 +112,12 @@ void CoordinatedCommand::Receive(TxnMessage&& message) {
   }
 }
 
+void CoordinatedCommand::Postpone() {
+  if (client_->cluster->postponed.has_value()) return;
+  client_->cluster->postponed.emplace();
+  postponed_until_ = parts_->link->now() + kPostponeUs;
+}
+
 void CoordinatedCommand::EndPostponing() {
   if (client_ == nullptr || !client_->cluster->postponed.has_value()) return;
   const std::string pushes = *std::exchange(client_->cluster->postponed, std::nullopt);
@@ -142,26 +148,25 @@ void CoordinatedCommand::BeginAttempt() {
       alone != nullptr && ((alone->row.way == Way::kDatabase && !alone->command->Has(kWrite)) ||
                            alone->command->full_name == "watch");
   is_woken_ = false;
-  if (!client_->cluster->postponed.has_value()) {
-    client_->cluster->postponed.emplace();
-    postponed_until_ = parts_->link->now() + kPostponeUs;
-  }
-  // A wait of many days comes round to old numbers, long after their messages have died.
-  const uint64_t number = number_ + 1 + attempt_count_++ % (kNumbers - 1);
-  attempt_ = std::make_unique<Attempt>(Attempt::Parts{.link = parts_->link,
-                                                      .id = {parts_->origin, number},
-                                                      .known = &known_,
-                                                      .locks_first = has_conflicted_,
-                                                      .holds_locks = !only_looks,
-                                                      .copies = copies_,
-                                                      .silence_us = silence_us_});
-  program_ = std::make_unique<TxnProgram>(
-      TxnProgram::Parts{.stage = {&parts_->link->state(), parts_->scratch, attempt_.get(), client_,
-                                  parts_->rng, &removed_},
-                        .link = parts_->link,
-                        .table = parts_->table,
-                        .guesses = parts_->guesses,
-                        .request = &request_});
+  Postpone();
+  attempt_ = std::make_unique<Attempt>(
+      Attempt::Parts{.link = parts_->link,
+                     .id = AttemptIdOf({parts_->origin, number_}, attempt_count_++),
+                     .known = &known_,
+                     .locks_first = has_conflicted_,
+                     .holds_locks = !only_looks,
+                     .copies = copies_,
+                     .silence_us = silence_us_});
+  BeginIn(attempt_.get());
+}
+
+void CoordinatedCommand::BeginIn(Attempt* attempt) {
+  program_ = std::make_unique<TxnProgram>(TxnProgram::Parts{
+      .stage = {&parts_->link->state(), parts_->scratch, attempt, client_, parts_->rng, &removed_},
+      .link = parts_->link,
+      .table = parts_->table,
+      .guesses = parts_->guesses,
+      .request = &request_});
 }
 
 void CoordinatedCommand::EndAttempt() {
@@ -170,17 +175,29 @@ void CoordinatedCommand::EndAttempt() {
   attempt_.reset();
 }
 
+// Nobody but the client can find out whether it has committed, and silence says just that.
+void CoordinatedCommand::EndInDoubt() {
+  if (client_ != nullptr) client_->close_after_reply = true;
+  EndAttempt();
+  reply_ = "";
+}
+
 CoordinatedCommand::Next CoordinatedCommand::Advance() {
   while (true) {
     const MonoUs now = parts_->link->now();
     const bool is_decided =
         attempt_ != nullptr && (attempt_->state() == Attempt::State::kDeciding ||
                                 attempt_->state() == Attempt::State::kCommitted);
+    if (now >= postponed_until_) EndPostponing();
+    if (queueing_ == Queueing::kCommitted) return Conclude();
+    if (queueing_ == Queueing::kQueued) {
+      due_ = now < postponed_until_ ? postponed_until_ : MonoUs(INT64_MAX);
+      return Next::kWait;
+    }
     if (client_ == nullptr && !is_decided) {
       EndAttempt();
       return Next::kOver;
     }
-    if (now >= postponed_until_) EndPostponing();
     if (reply_.has_value() && deletion_ != nullptr && !client_->close_after_reply) {
       deletion_->Take(*std::exchange(reply_, std::nullopt), *client_);
       FollowDeletion();
@@ -194,7 +211,7 @@ CoordinatedCommand::Next CoordinatedCommand::Advance() {
       const bool has_error = unblocked_.has_value() && !unblocked_->empty();
       reply_ = has_error ? EncodedError(*unblocked_) : NilArrayFor(*client_);
     } else if (now >= due_ || is_woken_) {
-      if (!TakeMetadataLock(now)) continue;
+      if (!TakeMetadataLock(now) || JoinsQueue()) continue;
       BeginAttempt();
       due_ = now + kTxnLookUs;
     } else {
@@ -230,10 +247,7 @@ std::optional<CoordinatedCommand::Next> CoordinatedCommand::AdvanceAttempt(MonoU
   const State state = attempt_->state();
   if (state == State::kCommitted) return Committed(now);
   if (state == State::kUnknown) {
-    // Nobody but the client can find out, and silence says just that.
-    if (client_ != nullptr) client_->close_after_reply = true;
-    EndAttempt();
-    reply_ = "";
+    EndInDoubt();
     return std::nullopt;
   }
   if (state > State::kUnknown) return Failed(now);
@@ -256,30 +270,26 @@ bool CoordinatedCommand::HasLostRights() const {
          !CheckAccess(*client_, *request_.command, ViewsOf(request_.items[0].args)).allowed();
 }
 
+bool CoordinatedCommand::GivesUpOn(TxnProgram::Progress progress) {
+  if (progress == TxnProgram::Progress::kWatchFailed) {
+    EndAttempt();
+    reply_ = NilArrayFor(*client_);
+  }
+  if (progress == TxnProgram::Progress::kOutOfMemory) GiveUp(errors::kOom, true);
+  if (progress == TxnProgram::Progress::kScriptTooLong) GiveUp(kScriptRanTooLong, true);
+  return reply_.has_value();
+}
+
 std::optional<CoordinatedCommand::Next> CoordinatedCommand::AdvanceProgram() {
   if (HasLostRights()) {
     GiveUp("NOPERM The rights of this user changed while the command waited", true);
     return std::nullopt;
   }
-  switch (program_->Advance()) {
-    case TxnProgram::Progress::kAsks:
-      attempt_->Send(program_->has_asked_last());
-      break;
-    case TxnProgram::Progress::kNeedsAllShards:
-      return Next::kAllShards;
-    case TxnProgram::Progress::kDone:
-      return Commit();
-    case TxnProgram::Progress::kWatchFailed:
-      EndAttempt();
-      reply_ = NilArrayFor(*client_);
-      break;
-    case TxnProgram::Progress::kOutOfMemory:
-      GiveUp(errors::kOom, true);
-      break;
-    case TxnProgram::Progress::kScriptTooLong:
-      GiveUp(kScriptRanTooLong, true);
-      break;
-  }
+  const TxnProgram::Progress progress = program_->Advance();
+  if (GivesUpOn(progress)) return std::nullopt;
+  if (progress == TxnProgram::Progress::kNeedsAllShards) return Next::kAllShards;
+  if (progress == TxnProgram::Progress::kDone) return Commit();
+  attempt_->Send(program_->has_asked_last());
   return std::nullopt;
 }
 

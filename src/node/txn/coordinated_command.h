@@ -2,7 +2,8 @@
 
 // CoordinatedCommand: one command of a client of the standalone port, from its arrival to its reply.
 // It makes attempts until one commits, and between them waits for keys if the command blocks.
-// A DELMATCH does so for each of its calls in turn.
+// A DELMATCH does so for each of its calls in turn. A write of contended keys joins a queue instead
+// (write_queues.h).
 
 #include <cstdint>
 #include <memory>
@@ -14,6 +15,7 @@
 #include "node/reads/one_round_read.h"
 #include "node/txn/conclusion.h"
 #include "node/txn/txn_program.h"
+#include "node/txn/write_queues.h"
 
 namespace torc::cluster {
 
@@ -25,13 +27,13 @@ struct CoordinatorParts {
   ScriptGuesses* guesses = nullptr;
   Rng* rng = nullptr;
   uint64_t origin = 0;
+  WriteQueues* queues = nullptr;
+  std::set<uint64_t>* ready = nullptr;  // the numbers of the commands that are to advance
 };
 
-class CoordinatedCommand {
+class CoordinatedCommand final : private QueuedWrite {
  public:
-  // Its attempts are numbered from `number` on; the next command's number is this much higher.
-  static constexpr uint64_t kNumbers = uint64_t{1} << 20;
-
+  // `number`: a multiple of kAttemptNumbers.
   CoordinatedCommand(const CoordinatorParts* parts, uint64_t number, Session* client,
                      TxnRequest request);
   CoordinatedCommand(const CoordinatedCommand&) = delete;
@@ -54,8 +56,10 @@ class CoordinatedCommand {
  private:
   // False if the attempt cannot begin yet, or never.
   bool TakeMetadataLock(MonoUs now);
+  void Postpone();
   void BeginAttempt();
   void EndAttempt();
+  void EndInDoubt();
   // Each returns nothing if there is more to do at once.
   std::optional<Next> AdvanceRead(MonoUs now);
   std::optional<Next> AdvanceAttempt(MonoUs now);
@@ -75,6 +79,19 @@ class CoordinatedCommand {
   Next Conclude();
   // Its conclusion has changed users, libraries or indexes: the request becomes one that waits for the other nodes.
   void AwaitSharedTexts();
+  // Gives the client the error, unless the program can go on. Returns whether it has.
+  bool GivesUpOn(TxnProgram::Progress progress);
+
+  // --- coordinated_command_queued.cc
+  bool MayQueue() const;
+  bool JoinsQueue();
+  bool has_client() const override { return client_ != nullptr; }
+  WriteCopies copies() const override { return copies_; }
+  const KnownLocks& known_locks() const override { return known_; }
+  void BeginIn(Attempt* attempt) override;
+  Progress RunOn() override;
+  void Leave(Outcome outcome) override;
+
   bool is_wait_over(MonoUs now) const { return unblocked_.has_value() || now >= wait_until_; }
 
   const CoordinatorParts* parts_;
@@ -93,6 +110,9 @@ class CoordinatedCommand {
   bool needs_metadata_lock_ = false;
   bool has_metadata_lock_ = false;
   bool has_conflicted_ = false;
+  // kCommitted: its batch has, and it is yet to conclude.
+  enum class Queueing : uint8_t { kMay, kQueued, kCommitted, kAlone };
+  Queueing queueing_ = Queueing::kMay;
   int64_t silence_us_;
   MonoUs began_at_;  // since the last wait
   MonoUs due_;

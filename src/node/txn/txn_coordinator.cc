@@ -44,7 +44,9 @@ TxnCoordinator::TxnCoordinator(TxnLink* link, Scratch* scratch)
     : state_(&link->state()),
       table_(*state_->parts.commands),
       rng_(OriginOf(state_->parts)),
-      parts_{link, scratch, &table_, &guesses_, &rng_, OriginOf(state_->parts)} {}
+      queues_(link, OriginOf(state_->parts), &last_number_),
+      parts_{link, scratch, &table_, &guesses_, &rng_, OriginOf(state_->parts), &queues_, &ready_} {
+}
 
 // --- Which way a command goes
 
@@ -239,7 +241,7 @@ void TxnCoordinator::AddWatches(Session& client, uint64_t number, TxnRequest* re
 }
 
 void TxnCoordinator::Begin(Session& client, const Command& command, Argv argv) {
-  const uint64_t number = last_number_ += CoordinatedCommand::kNumbers;
+  const uint64_t number = last_number_ += kAttemptNumbers;
   TxnRequest request;
   request.command = &command;
   if (command.Has(kRunsQueue)) {
@@ -278,7 +280,9 @@ void TxnCoordinator::Unblock(const Session& client, std::string_view error) {
 // --- It goes on
 
 void TxnCoordinator::Receive(TxnMessage&& message) {
-  const auto found = commands_.find(message.id.number & ~(CoordinatedCommand::kNumbers - 1));
+  const uint64_t number = message.id.number & ~(kAttemptNumbers - 1);
+  if (message.id.origin == parts_.origin && queues_.Receive(number, &message)) return;
+  const auto found = commands_.find(number);
   if (message.id.origin != parts_.origin || found == commands_.end()) {
     if (message.kind != TxnMessage::Kind::kWake) return;
     // Its kDrop may have gone to the last leader, and later waiters would leave it its turn.
@@ -291,7 +295,8 @@ void TxnCoordinator::Receive(TxnMessage&& message) {
 }
 
 MonoUs TxnCoordinator::due() const {
-  return due_.empty() ? watches_at_ : std::min(watches_at_, due_.begin()->first);
+  const MonoUs due = std::min(watches_at_, queues_.due());
+  return due_.empty() ? due : std::min(due, due_.begin()->first);
 }
 
 void TxnCoordinator::Advance() {
@@ -301,7 +306,10 @@ void TxnCoordinator::Advance() {
   }
   if (state_->parts.shard->exclusive()) ready_.merge(needing_all_);
   if (state_->parts.shard->exclusive()) needing_all_.clear();
-  while (!ready_.empty()) Advance(ready_.extract(ready_.begin()).value());
+  do {
+    while (!ready_.empty()) Advance(ready_.extract(ready_.begin()).value());
+    queues_.Advance();
+  } while (!ready_.empty());
   if (now >= watches_at_) LookAtWatches(now);
 }
 

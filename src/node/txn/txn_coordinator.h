@@ -40,8 +40,8 @@ class TxnCoordinator {
   // Advances the commands that have news or are due, as far as the shards at hand allow.
   void Advance();
   bool is_idle() const { return commands_.empty() && watches_.empty(); }
-  bool has_work() const { return !ready_.empty(); }
-  bool needs_all_shards() const { return !needing_all_.empty(); }
+  bool has_work() const { return !ready_.empty() || (!queues_.empty() && queues_.has_work()); }
+  bool needs_all_shards() const { return !needing_all_.empty() || queues_.needs_all_shards(); }
   MonoUs due() const;
 
  private:
@@ -70,12 +70,13 @@ class TxnCoordinator {
   ScriptGuesses guesses_;
   ScriptTrials trials_;
   Rng rng_;
-  CoordinatorParts parts_;
   uint64_t last_number_ = 0;
+  WriteQueues queues_;
   std::map<uint64_t, Entry> commands_;
   std::set<std::pair<MonoUs, uint64_t>> due_;
   std::set<uint64_t> ready_;
   std::set<uint64_t> needing_all_;
+  CoordinatorParts parts_;
   std::list<Watches> watches_;
   MonoUs watches_at_{INT64_MAX};
 };

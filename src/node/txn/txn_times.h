@@ -29,6 +29,11 @@ inline constexpr int64_t kTxnRetryUs = 10'000;
 // A transaction that is not decided after this long fails with an error.
 inline constexpr int64_t kTxnPatienceUs = 10'000'000;
 
+// A batch of writes begins no further one after this long with its locks, which others may wait for.
+inline constexpr int64_t kBatchBeginsUs = 20'000;
+// A batch that is not decided after this long is given up, and its writes go on alone.
+inline constexpr int64_t kBatchPatienceUs = 2'000'000;
+
 // So long messages and invalidations wait for the reply to their client's command.
 inline constexpr int64_t kPostponeUs = 200'000;
 
