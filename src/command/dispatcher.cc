@@ -180,8 +180,7 @@ void Dispatcher::Run(CommandContext& context, const KeyRef& hint) {
 
 void Dispatcher::AnnounceScript(const CommandContext& context) {
   // One that may run several times is shown when it has committed.
-  const ClusterSession* const cluster = context.session.cluster.get();
-  if (cluster != nullptr && cluster->script_calls != nullptr) return;
+  if (RemoteCallsOf(context.session) != nullptr) return;
   if (services_->process->monitors->any()) FeedMonitors(context);
 }
 

@@ -37,11 +37,18 @@ class ScriptCalls {
   virtual bool MustStop() = 0;
   // It has come by here before, or may never truly do so: it writes nothing to the server's log.
   virtual bool is_repeated() const = 0;
+  // Whether Call and MustStop may pause, while other scripts run. It then needs an interpreter of its own.
+  virtual bool may_pause() const = 0;
   // For math.random.
   virtual uint32_t seed() const = 0;
 
  protected:
   ~ScriptCalls() = default;
 };
+
+// Null unless the session stands in for a client whose script is coordinated.
+inline ScriptCalls* RemoteCallsOf(const Session& session) {
+  return session.cluster == nullptr ? nullptr : session.cluster->script_calls;
+}
 
 }  // namespace torc

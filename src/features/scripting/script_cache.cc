@@ -32,14 +32,14 @@ LuaVm& ScriptCache::vm(size_t shard) {
   return *made;
 }
 
-int ScriptCache::CompileAt(std::string_view body, size_t shard) {
+int CompileScript(LuaVm& vm, std::string_view body) {
   const std::string_view code = body.substr(ParseScriptHeader(body).code_begin);
-  return vm(shard).Compile(code.data(), code.size(), "@user_script");
+  return vm.Compile(code.data(), code.size(), "@user_script");
 }
 
 int ScriptCache::FunctionOf(const CachedScript& script, size_t shard) {
   int& function = script.functions[shard];
-  if (function == LuaVm::kNoRef) function = CompileAt(script.body, shard);
+  if (function == LuaVm::kNoRef) function = CompileScript(vm(shard), script.body);
   TORC_CHECK(function != LuaVm::kNoRef, "what one interpreter has compiled, all do");
   return function;
 }
@@ -84,7 +84,7 @@ CachedScript* ScriptCache::Compile(std::string_view body, std::string* error) {
     *error = std::move(header.error);
     return nullptr;
   }
-  const int function = CompileAt(body, 0);
+  const int function = CompileScript(vm(0), body);
   if (function == LuaVm::kNoRef) {
     lua_State* const lua = vm(0).lua();
     *error = "ERR Error compiling script (new function): " + std::string(TextAt(lua, -1));

@@ -39,6 +39,9 @@ struct CachedScript {
   std::list<CachedScript*>::iterator recent;  // unless loaded
 };
 
+// Returns a reference to the script's function in that interpreter, as LuaVm::Compile does.
+int CompileScript(LuaVm& vm, std::string_view body);
+
 class ScriptCache {
  public:
   // All must outlive the cache.
@@ -78,7 +81,6 @@ class ScriptCache {
     size_t operator()(std::string_view text) const;
   };
   CachedScript* Compile(std::string_view body, std::string* error);
-  int CompileAt(std::string_view body, size_t shard);
   void Touch(CachedScript& script, Source source);
   void Remove(CachedScript& script);
   static size_t BytesOf(const CachedScript& script);

@@ -56,8 +56,7 @@ ScriptRun::ScriptRun(Scripting* scripting, CommandContext* context, Session* ses
     : scripting_(scripting),
       context_(context),
       session_(session),
-      remote_(context->session.cluster == nullptr ? nullptr
-                                                  : context->session.cluster->script_calls),
+      remote_(RemoteCallsOf(context->session)),
       identity_(identity),
       keys_(keys),
       began_ns_(context->services.dispatcher->command_began_ns()),

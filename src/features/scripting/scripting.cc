@@ -2,6 +2,7 @@
 
 #include <limits>
 
+#include "base/check.h"
 #include "base/text.h"
 #include "command/blocking.h"
 #include "features/scripting/lua_entry.h"
@@ -142,10 +143,9 @@ void Scripting::PushArguments(LuaVm& vm, const Call& call) {
 bool Scripting::Execute(CommandContext& context, const Call& call, LuaVm& vm, Runner* runner) {
   const Services& services = context.services;
   ScriptRun& run = *runner->running;
-  const int function = call.script == nullptr
-                           ? call.function
-                           : scripts_.FunctionOf(*call.script, services.keyspace->shard_index());
-  services.feed->BeginUnit();
+  // Calls that go to other nodes have no effects here.
+  const bool is_unit = run.remote() == nullptr;
+  if (is_unit) services.feed->BeginUnit();
   if (run.is_trial()) {
     const bool may_be_borrowed = context.is_in_slot && !call.keys.empty();
     runner->trial.Begin(
@@ -155,10 +155,10 @@ bool Scripting::Execute(CommandContext& context, const Call& call, LuaVm& vm, Ru
   {
     const LuaVm::Grace grace(vm);
     if (run.remote() != nullptr) SeedMathRandom(vm.lua(), run.remote()->seed());
-    lua_rawgeti(vm.lua(), LUA_REGISTRYINDEX, function);
+    lua_rawgeti(vm.lua(), LUA_REGISTRYINDEX, call.function);
     PushArguments(vm, call);
   }
-  const bool ok = vm.Call(call.script != nullptr ? 0 : 2);
+  const bool ok = vm.Call(call.identity.kind == ScriptIdentity::Kind::kEval ? 0 : 2);
   if (run.has_failed_trial()) {
     runner->trial.TakeBack();
     run.UncountCalls();
@@ -167,30 +167,50 @@ bool Scripting::Execute(CommandContext& context, const Call& call, LuaVm& vm, Ru
   } else if (run.is_trial()) {
     runner->trial.Keep();
   }
-  services.feed->EndUnit();
+  if (is_unit) services.feed->EndUnit();
   return ok;
 }
 
-void Scripting::Run(CommandContext& context, const Call& call) {
+void Scripting::Run(CommandContext& context, Call call) {
   const bool memory_full = !context.is_in_slot && MemoryIsFull(context);
   if (!MayRun(context, call, memory_full)) return;
+  const ScriptCalls* const remote = RemoteCallsOf(context.session);
+  if (remote != nullptr && remote->may_pause()) return RunApart(context, call, memory_full);
   const size_t shard = context.services.keyspace->shard_index();
   if (runners_[shard] == nullptr) runners_[shard] = std::make_unique<Runner>();
-  Runner& runner = *runners_[shard];
-  LuaVm& vm = call.script != nullptr ? scripts_.vm(shard) : functions_.vm();
+  if (call.script != nullptr) call.function = scripts_.FunctionOf(*call.script, shard);
+  RunIn(context, call, call.script != nullptr ? scripts_.vm(shard) : functions_.vm(),
+        runners_[shard].get(), memory_full);
+}
+
+void Scripting::RunApart(CommandContext& context, Call call, bool memory_full) {
+  TORC_CHECK(call.script != nullptr,
+             "a function shares its library's interpreter, and cannot pause");
+  LuaVm vm(LuaVm::Kind::kScripts, &options_->memory_bytes_max);
+  call.function = CompileScript(vm, call.script->body);
+  // The cache may drop the script during a pause.
+  const std::string name(call.identity.name);
+  call.identity.name = name;
+  call.script = nullptr;
+  Runner runner;
+  RunIn(context, call, vm, &runner, memory_full);
+}
+
+void Scripting::RunIn(CommandContext& context, const Call& call, LuaVm& vm, Runner* runner,
+                      bool memory_full) {
   lua_State* const lua = vm.lua();
-  ScriptRun run(this, &context, &runner.session, call.identity, call.keys, memory_full);
-  vm.run = runner.running = &run;
-  const bool ok = Execute(context, call, vm, &runner);
+  ScriptRun run(this, &context, &runner->session, call.identity, call.keys, memory_full);
+  vm.run = runner->running = &run;
+  const bool ok = Execute(context, call, vm, runner);
   const LuaVm::Grace grace(vm);
   if (ok && !run.has_failed_trial()) {
     context.session.error_counted = IsCountedError(lua);
-    ReplyWithValue(lua, context.reply, runner.session.protocol);
+    ReplyWithValue(lua, context.reply, runner->session.protocol);
   } else if (!run.has_failed_trial()) {
     ReplyError(context, vm, run);
   }
   lua_settop(lua, 1);
-  vm.run = runner.running = nullptr;
+  vm.run = runner->running = nullptr;
 }
 
 void Scripting::ReplyError(CommandContext& context, LuaVm& vm, const ScriptRun& run) {

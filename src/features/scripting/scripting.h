@@ -53,14 +53,14 @@ class Scripting {
   struct Call {
     ScriptIdentity identity;
     const CachedScript* script = nullptr;  // kEval
-    int function = LuaVm::kNoRef;          // kFunction
+    int function = LuaVm::kNoRef;          // kFunction; for kEval, Run finds it
     bool has_flags = false;                // it says what it does; else it is judged call by call
     bool by_read_only_command = false;
     Argv keys;
     Argv args;
   };
   // Runs it and replies.
-  void Run(CommandContext& context, const Call& call);
+  void Run(CommandContext& context, Call call);
   // How a session whose arguments are EVAL's or FCALL's gives its keys: the number at `args`' next
   // place, the keys, the rest. False: replied why not.
   static bool TakeKeys(CommandContext& context, ArgCursor& args, std::string_view bad_number,
@@ -76,6 +76,11 @@ class Scripting {
     ScriptRun* running = nullptr;
     Trial trial;
   };
+  // Runs a script that may pause (ScriptCalls::may_pause), with nothing that other runs use.
+  void RunApart(CommandContext& context, Call call, bool memory_full);
+  // `call.function` is of that interpreter.
+  void RunIn(CommandContext& context, const Call& call, LuaVm& vm, Runner* runner,
+             bool memory_full);
   // Returns whether the script has ended without an error; its result is on the interpreter's stack.
   bool Execute(CommandContext& context, const Call& call, LuaVm& vm, Runner* runner);
   bool MayRun(CommandContext& context, const Call& call, bool memory_full);

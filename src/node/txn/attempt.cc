@@ -76,6 +76,12 @@ void Attempt::AddForNode(NodeId node, Step step, Wait wait, std::string* answer)
   CallNode({node, wait, answer, std::move(step)});
 }
 
+void Attempt::AddYield() {
+  NoteProgress();
+  AddForNode(NodeId(parts_.link->state().cluster_map.own_id), {.op = Step::Op::kSearch},
+             Wait::kUntilSuspected, &yield_answer_);
+}
+
 void Attempt::AddForOwner(int slot, Step step, std::string* answer) {
   // A node that is only suspected might run it after the next one, and after later writes.
   CallNode({OwnerOf(slot), Wait::kUntilFailed, answer, std::move(step), slot});

@@ -73,6 +73,9 @@ class Attempt {
   void AddForNode(NodeId node, Step step, Wait wait, std::string* answer);
   // An idempotent step on available keys of that slot. If its node fails, another owner gets it.
   void AddForOwner(int slot, Step step, std::string* answer);
+  // A step that does nothing, so that others are served before the attempt is idle again. It counts as
+  // progress.
+  void AddYield();
   // The step's effects do not count.
   void Void(PartitionId partition, uint64_t number);
   // It is long but not stuck, so the client's patience begins anew.
@@ -155,6 +158,7 @@ class Attempt {
   std::optional<PartitionId> early_primary_;  // the others' last steps wait for its answer
   std::vector<TxnPart> prepared_;
   MonoUs decided_at_;
+  std::string yield_answer_;
 };
 
 }  // namespace torc::cluster

@@ -165,7 +165,7 @@ void CoordinatedCommand::BeginIn(Attempt* attempt) {
       .stage = {&parts_->link->state(), parts_->scratch, attempt, client_, parts_->rng, &removed_},
       .link = parts_->link,
       .table = parts_->table,
-      .guesses = parts_->guesses,
+      .scripts = parts_->scripts,
       .request = &request_});
 }
 

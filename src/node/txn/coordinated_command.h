@@ -24,7 +24,7 @@ struct CoordinatorParts {
   TxnLink* link = nullptr;
   Scratch* scratch = nullptr;
   const CommandTable* table = nullptr;
-  ScriptGuesses* guesses = nullptr;
+  ScriptCommons* scripts = nullptr;
   Rng* rng = nullptr;
   uint64_t origin = 0;
   WriteQueues* queues = nullptr;

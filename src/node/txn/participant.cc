@@ -226,7 +226,8 @@ bool Participant::IsFull() {
 void Participant::Void(const TxnMessage& request, Hold* hold) {
   if (request.voided.empty()) return;
   const std::set<uint64_t> voided(request.voided.begin(), request.voided.end());
-  std::erase_if(hold->effects, [&](const auto& effect) { return voided.contains(effect.step); });
+  const auto is_void = [&](const PendingEffect& effect) { return voided.contains(effect.step); };
+  if (std::erase_if(hold->effects, is_void) > 0) hold->tried.reset();
 }
 
 // A locked key does not expire, so one that is past its time goes before it is locked.
@@ -263,7 +264,8 @@ void Participant::Run(const TxnMessage& request, const LockSet& locks) {
   size_t answer_bytes = 0;
   bool is_unreadable = false;
   if (!request.steps.empty()) {
-    Trial trial({&state(), scratch_, request.partition, hold.now, &held, &hold.effects});
+    Trial trial(
+        {&state(), scratch_, request.partition, hold.now, &held, &hold.effects, &hold.tried});
     for (const Step& step : request.steps) {
       if (step.checks_memory && (is_full || GrowsFullPool(state(), step))) {
         answer.answers.push_back(EncodedError(errors::kOom));

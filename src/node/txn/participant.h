@@ -5,6 +5,7 @@
 
 #include <list>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <utility>
@@ -58,6 +59,7 @@ class Participant {
     std::vector<PendingEffect> effects{};
     std::optional<PartitionId> primary{};  // it is prepared
     LockRequest asked{};                   // all its locks, by name, until it is prepared
+    std::unique_ptr<TriedKeys> tried{};    // by the first of `effects`; may be null
   };
   struct Request {
     TxnMessage message;

@@ -16,6 +16,7 @@ std::vector<KeptEffect> Participant::TakeEffects(Hold* hold) {
   effects.reserve(hold->effects.size());
   for (PendingEffect& pending : hold->effects) effects.push_back(std::move(pending.effect));
   hold->effects.clear();
+  hold->tried.reset();
   return effects;
 }
 

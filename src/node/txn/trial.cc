@@ -1,6 +1,7 @@
 #include "node/txn/trial.h"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "base/glob.h"
@@ -35,9 +36,14 @@ void EmitKept(EffectFeed* feed, const KeptEffect& effect) {
   feed->EndUnit();
 }
 
-Trial::Trial(Parts parts) : parts_(parts), served_(&parts.state->parts.shard->keyspace()) {
+Trial::Trial(Parts parts)
+    : parts_(parts),
+      served_(&parts.state->parts.shard->keyspace()),
+      kept_(parts.kept == nullptr ? nullptr : parts.kept->get()),
+      earlier_effect_count_(parts.effects->size()) {
   parts_.scratch->Begin(parts_.now);
-  for (const auto& [step, effect] : *parts_.effects) {
+  const size_t kept_count = kept_ == nullptr ? 0 : kept_->effect_count();
+  for (const auto& [step, effect] : std::span(*parts_.effects).subspan(kept_count)) {
     if (IsOfWholePartition(effect.args[0])) {
       ApplyToAll(effect);
       continue;
@@ -63,7 +69,24 @@ Trial::~Trial() {
   served_->stats().hits += std::exchange(tried.stats().hits, 0);
   served_->stats().misses += std::exchange(tried.stats().misses, 0);
   tried.pools().MoveStats(&served_->pools());
+  KeepKeys();
   parts_.scratch->End();
+}
+
+void Trial::KeepKeys() {
+  constexpr size_t kReplayedEffectsMax = 8;
+  if (parts_.kept == nullptr || earlier_effect_count_ <= kReplayedEffectsMax) return;
+  // Only a replay brings back what a flush or a swap has done.
+  if (has_failed() || is_all_flushed_ || !sources_.empty()) return parts_.kept->reset();
+  if (kept_ == nullptr) *parts_.kept = std::make_unique<TriedKeys>(served_);
+  (*parts_.kept)->Keep(*parts_.scratch, parts_.effects->size());
+}
+
+void Trial::LoadAllKept() {
+  while (kept_ != nullptr && !kept_->entries().empty()) {
+    const Scratch::Key key = kept_->entries().begin()->first;
+    Load(key.first, key.second);
+  }
 }
 
 std::optional<DbIndex> Trial::SourceOf(DbIndex db) const {
@@ -81,6 +104,10 @@ void Trial::Load(DbIndex db, std::string_view key, ValueNeed need) {
   const std::optional<DbIndex> source = SourceOf(db);
   if (!parts_.scratch->Admit(db, key) || !source.has_value()) return;
   const KeyRef ref = served_->Ref(key);
+  if (const auto kept = kept_ == nullptr ? std::nullopt : kept_->Take({db, std::string(key)})) {
+    if (*kept != nullptr) parts_.scratch->keyspace().Adopt(db, ref, *kept);
+    return;
+  }
   if (KeyspaceTier* const tier = served_->tier();
       tier != nullptr && tier->MayBeCold(*source, ref)) {
     const bool needs_value = need == ValueNeed::kValue || need == ValueNeed::kOverwrite;
@@ -156,6 +183,7 @@ std::string Trial::Run(const Step& step) {
   if (step.op == Step::Op::kCommand || step.op == Step::Op::kCopy) return RunCommand(step);
   if (step.op == Step::Op::kSearch)
     return AnswerSearchOfPartition(*parts_.state, parts_.partition, step);
+  LoadAllKept();
   if (step.op == Step::Op::kCount) return std::to_string(Count(step.db));
   if (step.op == Step::Op::kList && step.args.size() >= 3) return EncodeKeyList(List(step));
   const bool is_flush = step.args.size() == 1 && IsFlush(step.args[0]);

@@ -4,11 +4,13 @@
 // effects applied. The partition itself stays as it is.
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "node/txn/scratch.h"
+#include "node/txn/tried_keys.h"
 
 namespace torc::cluster {
 
@@ -27,6 +29,7 @@ class Trial {
     UnixMs now;
     const LockSet* locks = nullptr;                 // that the transaction holds there
     std::vector<PendingEffect>* effects = nullptr;  // its earlier ones; new ones are appended
+    std::unique_ptr<TriedKeys>* kept = nullptr;     // null: none are, from one trial to the next
   };
   // All parts must outlive it.
   explicit Trial(Parts parts);
@@ -44,6 +47,9 @@ class Trial {
  private:
   // Copies the key into the scratch shard, unless it has been or is flushed.
   void Load(DbIndex db, std::string_view key, ValueNeed need = ValueNeed::kValue);
+  // For a step that looks at all keys of the partition.
+  void LoadAllKept();
+  void KeepKeys();
   // Puts an empty string there in place of a key whose value stays on disk.
   void StandIn(DbIndex db, std::string_view key, int64_t expiry_ms);
   // After the command for which they were made.
@@ -61,6 +67,8 @@ class Trial {
 
   Parts parts_;
   Keyspace* served_;
+  TriedKeys* kept_;  // may be null
+  size_t earlier_effect_count_;
   std::vector<Scratch::Key> stand_ins_;
   Status failure_;
   bool has_too_large_reply_ = false;

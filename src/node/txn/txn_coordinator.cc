@@ -45,7 +45,7 @@ TxnCoordinator::TxnCoordinator(TxnLink* link, Scratch* scratch)
       table_(*state_->parts.commands),
       rng_(OriginOf(state_->parts)),
       queues_(link, OriginOf(state_->parts), &last_number_),
-      parts_{link, scratch, &table_, &guesses_, &rng_, OriginOf(state_->parts), &queues_, &ready_} {
+      parts_{link, scratch, &table_, &scripts_, &rng_, OriginOf(state_->parts), &queues_, &ready_} {
 }
 
 // --- Which way a command goes

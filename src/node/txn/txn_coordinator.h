@@ -67,7 +67,7 @@ class TxnCoordinator {
 
   ShardState* state_;
   CommandTable table_;
-  ScriptGuesses guesses_;
+  ScriptCommons scripts_;
   ScriptTrials trials_;
   Rng rng_;
   uint64_t last_number_ = 0;

@@ -70,11 +70,15 @@ std::optional<TxnProgram::Progress> TxnProgram::RunScript() {
     const TxnRequest::Item& item = parts_.request->items[runs_.size()];
     runs_.push_back({calls_.size()});
     script_ = std::make_unique<ScriptDriver>(ScriptDriver::Parts{
-        &calls_, parts_.table, parts_.guesses, item.command, &item.args, item.db});
+        &calls_, parts_.table, parts_.scripts, item.command, &item.args, item.db});
   }
   const ScriptDriver::Progress progress = script_->Run();
   if (progress == ScriptDriver::Progress::kTooLong) return Progress::kScriptTooLong;
   if (progress == ScriptDriver::Progress::kCalls) return std::nullopt;
+  if (progress == ScriptDriver::Progress::kYields) {
+    parts_.stage.attempt->AddYield();
+    return Progress::kAsks;
+  }
   runs_.back().end = calls_.size();
   runs_.back().reply = std::move(script_->reply());
   script_.reset();

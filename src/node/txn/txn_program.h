@@ -40,7 +40,7 @@ class TxnProgram {
     Stage::Parts stage;
     TxnLink* link = nullptr;
     const CommandTable* table = nullptr;
-    ScriptGuesses* guesses = nullptr;
+    ScriptCommons* scripts = nullptr;
     TxnRequest* request = nullptr;
   };
   // All parts must outlive it; the client only as long as Advance is called.

@@ -15,10 +15,10 @@
 
 #include "base/buffer.h"
 #include "command/arg_cursor.h"
+#include "command/yield/fiber.h"
 #include "torc/env.h"
 #include "types/search/call_scope.h"
 #include "types/search/index/index_view.h"
-#include "types/search/run/fiber.h"
 
 namespace torc {
 

@@ -3,6 +3,12 @@
 #include <utility>
 
 namespace torc {
+namespace {
+
+// Queries, expressions and documents nest at most 128 deep.
+constexpr size_t kQueryStackBytes = size_t{2} << 20;
+
+}  // namespace
 
 QueryJob* QueryJobs::Find(const Key& key) {
   const auto found = jobs_.find(key);
@@ -11,7 +17,8 @@ QueryJob* QueryJobs::Find(const Key& key) {
 
 QueryJob& QueryJobs::Add(const Key& key, std::unique_ptr<QueryJob> job, QueryJob::Body body) {
   Remove(key);
-  job->Begin(spare_ != nullptr ? std::move(spare_) : std::make_unique<Fiber>(), std::move(body));
+  job->Begin(spare_ != nullptr ? std::move(spare_) : std::make_unique<Fiber>(kQueryStackBytes),
+             std::move(body));
   ++*count_;
   ++added_count_;
   return *(jobs_[key] = std::move(job));

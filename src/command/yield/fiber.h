@@ -4,13 +4,15 @@
 
 #include <ucontext.h>
 
+#include <cstddef>
 #include <functional>
 
 namespace torc {
 
 class Fiber {
  public:
-  Fiber();
+  // Pages of the stack are taken only as they are used.
+  explicit Fiber(size_t stack_bytes);
   // No function is paused on it.
   ~Fiber();
   Fiber(const Fiber&) = delete;
@@ -26,6 +28,7 @@ class Fiber {
  private:
   static void Enter(unsigned high, unsigned low);
 
+  size_t stack_bytes_;
   char* mapping_;
   ucontext_t own_{};
   ucontext_t caller_{};

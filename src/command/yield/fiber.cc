@@ -1,4 +1,4 @@
-#include "types/search/run/fiber.h"
+#include "command/yield/fiber.h"
 
 #include <sys/mman.h>
 
@@ -21,8 +21,6 @@ extern "C" {
 namespace torc {
 namespace {
 
-// Pages are taken only as they are used. Queries, expressions and documents nest at most 128 deep.
-constexpr size_t kFiberStackBytes = size_t{2} << 20;
 constexpr size_t kFiberGuardBytes = size_t{64} << 10;
 
 // Inlined, since ThreadSanitizer would see it return on another stack. `kept`: null if for good.
@@ -40,15 +38,16 @@ void AnnounceArrival(void* kept, const void** from_bottom, size_t* from_bytes) {
 
 }  // namespace
 
-Fiber::Fiber()
-    : mapping_(static_cast<char*>(mmap(nullptr, kFiberGuardBytes + kFiberStackBytes,
-                                       PROT_READ | PROT_WRITE,
-                                       MAP_PRIVATE | MAP_ANONYMOUS | MAP_STACK, -1, 0))) {
+Fiber::Fiber(size_t stack_bytes)
+    : stack_bytes_(stack_bytes),
+      mapping_(
+          static_cast<char*>(mmap(nullptr, kFiberGuardBytes + stack_bytes_, PROT_READ | PROT_WRITE,
+                                  MAP_PRIVATE | MAP_ANONYMOUS | MAP_STACK, -1, 0))) {
   TORC_CHECK(mapping_ != MAP_FAILED && mprotect(mapping_, kFiberGuardBytes, PROT_NONE) == 0,
-             "there is memory for a query's stack");
+             "there is memory for a fiber's stack");
   getcontext(&own_);
   own_.uc_stack.ss_sp = mapping_ + kFiberGuardBytes;
-  own_.uc_stack.ss_size = kFiberStackBytes;
+  own_.uc_stack.ss_size = stack_bytes_;
   // makecontext passes only ints.
   const auto self = static_cast<uint64_t>(reinterpret_cast<uintptr_t>(this));
   makecontext(&own_, reinterpret_cast<void (*)()>(&Enter), 2, static_cast<unsigned>(self >> 32),
@@ -60,7 +59,7 @@ Fiber::~Fiber() {
   TORC_CHECK(function_ == nullptr, "a paused function runs to its end");
   Resume();
   if (own_thread_ != nullptr) __tsan_destroy_fiber(own_thread_);
-  munmap(mapping_, kFiberGuardBytes + kFiberStackBytes);
+  munmap(mapping_, kFiberGuardBytes + stack_bytes_);
 }
 
 void Fiber::Enter(unsigned high, unsigned low) {
@@ -78,7 +77,7 @@ void Fiber::Enter(unsigned high, unsigned low) {
 bool Fiber::Resume() {
   void* kept = nullptr;
   if (own_thread_ != nullptr) caller_thread_ = __tsan_get_current_fiber();
-  AnnounceSwitch(&kept, mapping_ + kFiberGuardBytes, kFiberStackBytes, own_thread_);
+  AnnounceSwitch(&kept, mapping_ + kFiberGuardBytes, stack_bytes_, own_thread_);
   swapcontext(&caller_, &own_);
   AnnounceArrival(kept, nullptr, nullptr);
   return function_ == nullptr;
