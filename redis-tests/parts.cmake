@@ -22,7 +22,7 @@ torc_label_black_box(sanitizers
   replication_faults released cluster_faults cluster_standalone_faults cluster_standalone_differential
   cluster_available_keys operations_effects operations_invalidation operations_noisy_client
   operations_shortcuts operations_thread_moves operations_pools operations_fills operations_user_limits
-  matrix_sample)
+  operations_batches operations_long_scripts matrix_sample)
 
 # Under ThreadSanitizer: work that threads share, on one server and in a cluster.
 torc_label_black_box(races
@@ -33,6 +33,6 @@ torc_label_black_box(races
   operations_hot_keys operations_json operations_lead_change operations_read_lease operations_scan operations_scripts
   operations_shortcuts operations_sketches operations_thread_moves operations_waiter_order operations_audit streamed_copy
   operations_noisy_client operations_invalidation operations_pools operations_fills operations_user_limits operations_workload
-  replication_faults)
+  operations_batches operations_long_scripts replication_faults)
 
 torc_weigh_tests(${CMAKE_CURRENT_SOURCE_DIR}/weights.txt)

@@ -166,8 +166,8 @@ void Aof::ReleaseOrDrop(bool complete) {
     complete ? shard->ReleaseHeld() : shard->DropHeld();
 }
 
-void Aof::RetryDeferred() {
-  for (LoggedShard* shard : *parts_.logged_shards) shard->RetryDeferred();
+void Aof::WakeWriters() {
+  for (LoggedShard* shard : *parts_.logged_shards) shard->WakeParked({WaitCause::kLog});
 }
 
 bool Aof::LoadSlice() {
@@ -238,7 +238,7 @@ void Aof::Look() {
   const bool wait = state == AofState::kWriting &&
                     waiting_bytes > (gate.writes_wait ? limit_bytes / 2 : limit_bytes);
   if (wait) thread_->AwaitRoom();
-  if (gate.writes_wait && !wait) RetryDeferred();
+  if (gate.writes_wait && !wait) WakeWriters();
   gate.writes_wait = wait;
 }
 
@@ -307,7 +307,7 @@ void Aof::Close() {
   thread_.reset();
   directory_.reset();
   needs_base_ = scheduled_ = false;
-  if (std::exchange(parts_.shard->gate().writes_wait, false)) RetryDeferred();
+  if (std::exchange(parts_.shard->gate().writes_wait, false)) WakeWriters();
 }
 
 uint64_t Aof::Appended() {

@@ -152,7 +152,7 @@ class Aof final : public AofControl, public BackgroundWork {
   // All that has changed so far is before what comes.
   void HandOverAll();
   void ReleaseOrDrop(bool complete);
-  void RetryDeferred();
+  void WakeWriters();
 
   Parts parts_;
   std::unique_ptr<AofDirectory> directory_;

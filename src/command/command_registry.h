@@ -33,8 +33,8 @@ using ReadAhead = bool (*)(const Services& services, DbIndex db,
                            std::span<const std::string_view> argv);
 
 // Of a command that takes several turns: does a slice of its work, and replies nothing. It changes keys only
-// by running other commands. Its handler runs once all is done. kWaits: it goes on when the disk tier has
-// read something.
+// by running other commands. Its handler runs once all is done. kWaits: it has set Session::wait_cause,
+// and is parked.
 enum class Advanced : uint8_t { kWholly, kPartly, kWaits };
 using Advance = Advanced (*)(CommandContext& context);
 

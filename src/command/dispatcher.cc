@@ -59,7 +59,7 @@ int Dispatcher::Serve(Session& visitor, const Command& command, Argv argv, const
   if (services_->cluster != nullptr) [[unlikely]] {
     // Another node may lead the key by now.
     const Route route = RouteInCluster(visitor, command, argv, hint, reply);
-    TORC_CHECK(route.kind != Route::Kind::kRetry,
+    TORC_CHECK(route.kind != Route::Kind::kParked,
                "who serves others' clients lets such requests wait");
     if (route.kind == Route::Kind::kCurrent) {
       of_keys = services_->cluster->ServicesOfCurrent();

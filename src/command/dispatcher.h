@@ -20,7 +20,7 @@ enum class Outcome : uint8_t {
   kDone,
   kAway,        // sent to another shard, or node; its reply comes later
   kBlocked,     // waits for keys or other nodes: the session's further commands wait with it
-  kDeferred,    // must wait (CLIENT PAUSE, a long command): nothing happened, try it again later
+  kDeferred,    // nothing happened; to be tried again when Session::wait_cause may have ended
   kUnfinished,  // a slice of it is done, and nothing is replied: again in the next turn
   kMustBorrow,  // nothing happened: again when the router has what it takes
 };
@@ -136,7 +136,8 @@ class Dispatcher final : public NewKeyListener {
   bool PermitAgain(Session& session, const Command& command, Argv argv);
   // Answers why a command does not run, and what follows from that for an open transaction.
   void Refuse(Session& session, const Command* command, ReplyWriter& reply, std::string_view error);
-  bool MustWait(const Session& session, const Command& command, Argv argv, UnixMs now) const;
+  WaitCause CauseToWait(const Session& session, const Command& command, Argv argv,
+                        UnixMs now) const;
   bool MayServe(const Session& waiting) const;
   void MakeUnservedReady();
   void Run(CommandContext& context, const KeyRef& hint);

@@ -11,6 +11,7 @@
 #include "command/cluster/forwarder.h"
 #include "command/cluster/sentinel_view.h"
 #include "command/dispatcher.h"
+#include "command/dispatcher_run.h"
 #include "command/index_control.h"
 #include "command/pool/pool_writes.h"
 #include "command/stats/client_line.h"
@@ -262,17 +263,20 @@ Route Dispatcher::FollowRoute(Session& session, const Command& command, Argv arg
   if (route.kind == Route::Kind::kAvailable && !session.forwards) return route;
   if (!route.is_local() && session.reads_copy) {
     if (services_->keyspace->tier() != nullptr && !session.visiting &&
-        AwaitsNamedKeys(*services_, session, command, argv))
-      return {.kind = Route::Kind::kRetry};
-    if (services_->cluster->ReadCopy(session, argv)) return {.kind = Route::Kind::kAnswered};
+        AwaitsNamedKeys(*services_, session, command, argv)) {
+      route = Route::Parked(WaitCause::kTier);
+    } else if (services_->cluster->ReadCopy(session, argv)) {
+      return {.kind = Route::Kind::kAnswered};
+    }
   }
-  if (route.kind == Route::Kind::kRetry) return route;
+  if (Defers(session, route.cause)) return route;
   if (services_->forwarder != nullptr && !session.visiting) {
     // Paused at the other node, it would hold up the reads of all who share the link.
     if (session.standalone && route.is_for_another_node() &&
         services_->process->pause.mode != PauseMode::kNone &&
-        MustWait(session, command, argv, UnixMs(services_->process->clock->WallUs() / 1000))) {
-      return {.kind = Route::Kind::kRetry};
+        Defers(session, CauseToWait(session, command, argv,
+                                    UnixMs(services_->process->clock->WallUs() / 1000)))) {
+      return Route::Parked(session.wait_cause);
     }
     route = services_->forwarder->Reroute(session, command, argv, route);
   }
@@ -291,25 +295,27 @@ Outcome Dispatcher::Queue(Session& session, const Command& command, Argv argv, R
 }
 
 Outcome Dispatcher::Coordinate(Session& session, const Command& command, Argv argv, UnixMs now) {
-  if (MustWait(session, command, argv, now)) return Outcome::kDeferred;
+  if (Defers(session, CauseToWait(session, command, argv, now))) return Outcome::kDeferred;
   services_->cluster->Coordinate(session, command, argv);
   return Outcome::kBlocked;
 }
 
-// Whether a pause, or a slow disk, holds the command back.
-bool Dispatcher::MustWait(const Session& session, const Command& command, Argv argv,
-                          UnixMs now) const {
+// A pause, a slow disk or an index may hold the command back.
+WaitCause Dispatcher::CauseToWait(const Session& session, const Command& command, Argv argv,
+                                  UnixMs now) const {
+  using enum WaitCause;
   if (command.spec.group == Group::kSearch && !session.internal &&
       services_->process->indexes->MustWait(session, command, argv)) [[unlikely]] {
-    return true;
+    return kIndex;
   }
   const PauseState& pause = services_->process->pause;
   const bool paused = pause.mode != PauseMode::kNone && pause.ActiveAt(now);
-  if (session.internal || (!paused && !services_->process->gate.writes_wait)) return false;
-  if (command.full_name == "client|unpause") return false;  // or nobody could end it
+  if (session.internal || (!paused && !services_->process->gate.writes_wait)) return kNone;
+  if (command.full_name == "client|unpause") return kNone;  // or nobody could end it
   const uint32_t flags = FlagsOf(session, command, argv);
-  if (services_->process->gate.writes_wait && (flags & kWrite) != 0) return true;
-  return paused && (pause.mode == PauseMode::kAll || (flags & (kWrite | kMayReplicate)) != 0);
+  if (paused && (pause.mode == PauseMode::kAll || (flags & (kWrite | kMayReplicate)) != 0))
+    return kPause;
+  return services_->process->gate.writes_wait && (flags & kWrite) != 0 ? kLog : kNone;
 }
 
 }  // namespace torc

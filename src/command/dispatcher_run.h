@@ -151,8 +151,16 @@ inline ReplyMode Dispatcher::BeginReply(Session& session) {
 constexpr Outcome OutcomeOf(Route::Kind route) {
   if (route == Route::Kind::kSent) return Outcome::kAway;
   if (route == Route::Kind::kSentAlone) return Outcome::kBlocked;
-  if (route == Route::Kind::kRetry) return Outcome::kDeferred;
+  if (route == Route::Kind::kParked) return Outcome::kDeferred;
   return route == Route::Kind::kWait ? Outcome::kMustBorrow : Outcome::kDone;
+}
+
+// Whether there is a cause. If so, the caller returns Outcome::kDeferred.
+inline bool Defers(Session& session, WaitCause cause) {
+  if (cause == WaitCause::kNone) [[likely]]
+    return false;
+  session.wait_cause = cause;
+  return true;
 }
 
 // Nobody may take the command for done.
@@ -224,7 +232,8 @@ template <bool kCalm>
       return Finish(session, reply_from, nullptr, mode);
     }
   }
-  if (!kCalm && MustWait(session, *command, argv, now)) return Outcome::kDeferred;
+  if (!kCalm && Defers(session, CauseToWait(session, *command, argv, now)))
+    return Outcome::kDeferred;
   if (!kCalm && session.transaction != nullptr && !command->Has(kNeverQueued)) [[unlikely]]
     return Queue(session, *command, argv, mode);
   if (services_->router != nullptr && !session.internal) [[unlikely]] {
@@ -235,7 +244,7 @@ template <bool kCalm>
   // Its keys are this thread's now. A long command may hold some of them, or they are on disk.
   if (MayHaveToWait<kCalm>(services_->keyspace->locks(), prepared)) [[unlikely]] {
     const Readiness readiness = ReadinessOf(*services_, session, *command, argv, prepared.key);
-    if (readiness == Readiness::kLater) return StandBack(session, command_before);
+    if (Defers(session, WaitCauseOf(readiness))) return StandBack(session, command_before);
     if (readiness != Readiness::kReady) {
       Refuse(session, command, reply, NoteUnready(session, readiness));
       return Finish(session, reply_from, nullptr, mode);

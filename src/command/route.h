@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "base/ids.h"
+#include "command/wait_cause.h"
 
 namespace torc {
 
@@ -18,7 +19,7 @@ struct Route {
     kCurrent,      // likewise, a read of keys whose latest values this node has, whoever leads them
     kSent,         // went to another shard or node; the reply comes later
     kSentAlone,    // likewise, and the client's further commands wait for it
-    kRetry,        // nothing happened; tried again when a transfer, a copy or memory is ready
+    kParked,       // nothing happened; tried again when `cause` may have ended
     kWait,         // nothing happened; tried again when earlier replies or other shards are there
     kAnswered,     // needs no run: a follower's copy has replied
     kCoordinated,  // runs over several nodes; ClusterInterface::Coordinate takes it
@@ -34,6 +35,7 @@ struct Route {
   static constexpr Route RefusedForNow(std::string_view error) {
     return {.kind = Kind::kRefused, .is_temporary = true, .error = error};
   }
+  static constexpr Route Parked(WaitCause cause) { return {.kind = Kind::kParked, .cause = cause}; }
   static constexpr Route Redirect(uint16_t node) { return {.kind = Kind::kRedirect, .node = node}; }
 
   bool is_local() const { return kind == Kind::kLocal; }
@@ -41,12 +43,11 @@ struct Route {
   bool asks_for_repeat() const { return is_for_another_node() || is_temporary; }
 
   Kind kind = Kind::kLocal;
-  bool is_temporary = false;  // of kRefused
-  uint16_t node = 0;          // of kRedirect: an index into the cluster map's nodes
-  int slot = kNoSlot;         // of the command's keys
-  std::string_view error{};   // of kRefused; valid until the next command is routed
+  bool is_temporary = false;           // of kRefused
+  WaitCause cause = WaitCause::kNone;  // of kParked
+  uint16_t node = 0;                   // of kRedirect: an index into the cluster map's nodes
+  int slot = kNoSlot;                  // of the command's keys
+  std::string_view error{};            // of kRefused; valid until the next command is routed
 };
-
-inline constexpr Route kRetryRoute{.kind = Route::Kind::kRetry};
 
 }  // namespace torc

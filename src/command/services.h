@@ -86,8 +86,8 @@ class ServerControl {
   // Begins an orderly end, or aborts one. kUnavailable: it ends later, or ends the client's wait.
   virtual Status Shutdown(const ShutdownRequest& request) = 0;
   virtual Status RewriteConfig() = 0;
-  // Clients were unpaused, or the pause changed: deferred commands should be tried again.
-  virtual void PauseChanged() = 0;
+  // The cause may have ended: the commands that all shards have parked for it are tried again.
+  virtual void WakeParked(WaitCause cause) = 0;
   // Resets the counters that live outside the engine (CONFIG RESETSTAT).
   virtual void ResetStats() = 0;
   // Lets the calling shard's thread stand still for so long (DEBUG SLEEP).

@@ -21,6 +21,7 @@
 #include "command/subscriptions.h"
 #include "command/tracking_mode.h"
 #include "command/transaction.h"
+#include "command/wait_cause.h"
 #include "store/watch_table.h"
 
 namespace torc {
@@ -60,6 +61,7 @@ struct Transport {
   size_t output_buffer_bytes = 0;
   size_t output_pending_bytes = 0;
   size_t total_bytes = 0;
+  std::string_view waits_for;  // empty: nothing
 };
 
 // How large the reply of one command may become. A larger one is not built: an error takes its place.
@@ -101,8 +103,9 @@ struct Session {
   bool internal = false;   // shadow replay, log replay: no authentication, no pause, no statistics
   bool in_script = false;  // its command is called by a script
   bool visiting = false;   // runs commands of clients of other shards: none of its own
-  bool is_over_limit = false;      // of its user: the commands in hand are refused
-  bool close_after_reply = false;  // QUIT, CLIENT KILL of itself, a protocol error
+  WaitCause wait_cause = WaitCause::kNone;  // of the command that was last deferred
+  bool is_over_limit = false;               // of its user: the commands in hand are refused
+  bool close_after_reply = false;           // QUIT, CLIENT KILL of itself, a protocol error
   // Not 0: its client is another node, which sends what its own clients want. Another number each
   // time it begins anew after a refusal.
   uint32_t forward_round = 0;

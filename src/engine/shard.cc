@@ -287,11 +287,12 @@ void Shard::TickProcess() {
   budget_.Recount();
   services_.process->blocking->Rest();
   for (BackgroundWork* work : background_) work->EveryTick();
-  if (services_.process->indexes->Tick()) services_.process->server->PauseChanged();
+  if (services_.process->indexes->Tick()) services_.process->server->WakeParked(WaitCause::kIndex);
   PauseState& pause = services_.process->pause;
   if (pause.ActiveAt(now_) || pause.mode == PauseMode::kNone) return;
   pause = {};
-  if (services_.process->server != nullptr) services_.process->server->PauseChanged();
+  if (services_.process->server != nullptr)
+    services_.process->server->WakeParked(WaitCause::kPause);
 }
 
 }  // namespace torc

@@ -28,7 +28,7 @@ void CommandBatch::ParseNext(Shard& shard, Sizes sizes) {
 CommandBatch::Work CommandBatch::Parse(Connection* connection, Shard& shard, size_t commands_max) {
   Work work{connection, requests_.commands.size(), 0, 0, false, false};
   const Session& session = connection->session();
-  if (connection->deferred || connection->waiting != Waiting::kNothing) return work;
+  if (connection->is_parked() || connection->waiting != Waiting::kNothing) return work;
   if (session.blocked != nullptr || session.close_after_reply || connection->killed()) return work;
   if (connection->congested() || IsCoordinated(session)) return work;
   if (session.fills != nullptr && !FillWaits::Resume(*connection)) [[unlikely]]

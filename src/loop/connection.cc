@@ -301,6 +301,17 @@ const ClientAddresses& Connection::addresses() const {
   return *addresses_;
 }
 
+// A blocked client has its flag, and waits between a process's threads are too short to tell.
+std::string_view Connection::WaitsFor() const {
+  if (is_parked()) return kWaitCauseNames[static_cast<size_t>(parked_for)];
+  if (waiting == Waiting::kQuota) return "user-limit";
+  if (session_.fills != nullptr && session_.fills->withholds_reply()) return "fill";
+  if (IsBlocked(session_) || forwarded.blocks) return {};
+  if (IsCoordinated(session_)) return "transaction";
+  if (forwarded.awaited > 0) return "other-node";
+  return held ? "commit" : "";
+}
+
 Transport Connection::DescribeTransport() const {
   Transport transport;
   transport.peer_address = addresses().peer;
@@ -314,6 +325,7 @@ Transport Connection::DescribeTransport() const {
   transport.output_buffer_bytes = session_.replies.allocated_bytes();
   transport.output_pending_bytes = pending_output_bytes();
   transport.total_bytes = allocated_bytes();
+  transport.waits_for = WaitsFor();
   return transport;
 }
 

@@ -188,18 +188,21 @@ class Connection final : public StreamHandler, public ClientSocket {
   void CountKillsIn(size_t* count) { killed_count_ = count; }
   bool killed() const { return killed_; }
 
+  bool is_parked() const { return parked_for != WaitCause::kNone; }
+  // As CLIENT LIST names it; empty if the client waits for nothing.
+  std::string_view WaitsFor() const;
   // Whether it is the server that keeps the next command from running, so the client is not idle.
   bool is_held_up() const {
-    return deferred || waiting == Waiting::kQuota ||
+    return is_parked() || waiting == Waiting::kQuota ||
            (session_.fills != nullptr && session_.fills->withholds_reply());
   }
 
   // For the owner's lists.
-  bool queued = false;       // in the list of the ready
-  bool deferred = false;     // a command waits for the end of a pause
-  bool held = false;         // replies wait for the disk
-  bool throttled = false;    // deferred, and not read from until then
-  bool backlog = false;      // more commands have arrived than a turn takes
+  bool queued = false;                      // in the list of the ready
+  WaitCause parked_for = WaitCause::kNone;  // in that queue of ParkedClients
+  bool held = false;                        // replies wait for the disk
+  bool throttled = false;                   // parked, and not read from until then
+  bool backlog = false;                     // more commands have arrived than a turn takes
   bool skips_trial = false;  // its next command is a script that another shard has sent back
   Waiting waiting = Waiting::kNothing;
   size_t counted_bytes = 0;  // in the sum of all clients' memory

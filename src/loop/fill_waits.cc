@@ -20,7 +20,7 @@ bool HasFurtherInput(Connection& connection, size_t run_bytes = 0) {
 
 bool HasCommandUnderWay(Connection& connection) {
   const Session& session = connection.session();
-  return session.replies.awaited() > 0 || IsCoordinated(session) || connection.deferred ||
+  return session.replies.awaited() > 0 || IsCoordinated(session) || connection.is_parked() ||
          connection.waiting != Waiting::kNothing;
 }
 

@@ -288,8 +288,8 @@ bool RemoteRequests::AwaitsKeys(Session& visitor, const RemoteBatch::Request& re
   visitor.db = request.db;
   if (request.command->is_on_available_keys)
     return groups_->router().available().MustWait(request.db, *request.command, request.args);
-  return ReadinessOf(shard_->services(), visitor, *request.command, request.args, request.key) ==
-         Readiness::kLater;
+  return WaitCauseOf(ReadinessOf(shard_->services(), visitor, *request.command, request.args,
+                                 request.key)) != WaitCause::kNone;
 }
 
 bool RemoteRequests::AwaitsCluster(const RemoteBatch::Request& request) const {

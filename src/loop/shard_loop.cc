@@ -65,7 +65,7 @@ void AnswerBroken(Connection& connection, CommandStats* stats) {
   const RequestParser& parser = connection.parser();
   if (limit_bytes == 0 || connection.unfinished_bytes() <= limit_bytes) return;
   if (parser.args_left() <= 0 || parser.discarding() || !connection.session().authenticated) return;
-  if (connection.deferred || connection.waiting != Waiting::kNothing) return;
+  if (connection.is_parked() || connection.waiting != Waiting::kNothing) return;
   Dispatcher& dispatcher = *shard.services().dispatcher;
   if (dispatcher.RefuseForMemory(connection.session(), connection.unfinished_name())) {
     connection.Discard();
@@ -210,14 +210,16 @@ void ShardLoop::BeginTurn() {
   if (has_cold_news) [[unlikely]] {
     tick_.NoteActivity();
     ShardSet{shard_->keyspace().tier()->reads().Finish()}.ForEach([this](size_t waiting) {
-      if (waiting == shard_->index()) return RetryDeferred();
-      router_.Notify(waiting, [loop = pool_->loops[waiting]] { loop->RetryDeferred(); });
+      static constexpr WaitCauses kOfDisk = {WaitCause::kTier, WaitCause::kAvailable};
+      if (waiting == shard_->index()) return WakeParked(kOfDisk);
+      router_.Notify(waiting, [loop = pool_->loops[waiting]] { loop->WakeParked(kOfDisk); });
     });
   }
   if (groups_ != nullptr && groups_->BeginTurn(has_cold_news)) ReleaseHeld();
-  if (groups_ != nullptr && groups_->TakeResumed()) {
+  if (const WaitCauses ended = groups_ == nullptr ? WaitCauses() : groups_->TakeEndedWaits();
+      !ended.empty()) {
     if (pool_ == nullptr && shard_->has_unserved() && !shard_->yielding()) shard_->ServeUnserved();
-    RetryEverywhere();
+    WakeEverywhere(ended);
   }
   if (pool_ == nullptr) {
     shard_->EndDueWaits();
@@ -376,8 +378,7 @@ size_t ShardLoop::RunCommands(const Work& work) {
     }
     if (outcome > Outcome::kAway) [[unlikely]] {
       if (outcome == Outcome::kDeferred) {
-        work.connection->deferred = true;
-        deferred_.push_back(work.connection);
+        parked_.Park(work.connection, session.wait_cause);
         FetchAhead(*shard_, session, {next, work.command_count - run_count()});
       }
       if (outcome == Outcome::kUnfinished) batch_.current().has_more = true;
@@ -458,7 +459,7 @@ void ShardLoop::Finish(const Work& work) {
   sender_.TakeBuffer(session);
   if (connection.seat.meter != nullptr) [[unlikely]]
     quotas_.NoteSent(connection);
-  const bool awaits_disk = connection.deferred && shard_->keyspace().tier() != nullptr &&
+  const bool awaits_disk = connection.is_parked() && shard_->keyspace().tier() != nullptr &&
                            shard_->pause().mode == PauseMode::kNone;
   if (connection.ended()) {
     // Who said farewell is heard to the end, and answered; of who was killed nothing more runs.
@@ -488,7 +489,7 @@ void ShardLoop::Finish(const Work& work) {
   if (!has_more && limits_.IsOverInput(connection)) return Close(&connection);
   clients_.Count(&connection);
   if (awaits_disk || connection.waiting == Waiting::kQuota ||
-      (connection.deferred && groups_ != nullptr && groups_->holds_writers()))
+      (connection.is_parked() && groups_ != nullptr && groups_->holds_writers()))
     Throttle(connection);
   if (has_more) return Ready(&connection);
   limits_.MakeRoomFor(connection);
@@ -498,7 +499,7 @@ void ShardLoop::Close(Connection* connection) {
   if (forwarder_ != nullptr) forwarder_->Abandon(*connection);
   if ((pool_ != nullptr || forwarder_ != nullptr) && !MayClose(*connection)) return;
   if (connection->queued) std::erase(ready_, connection);
-  if (connection->deferred) std::erase(deferred_, connection);
+  parked_.Forget(connection);
   if (connection->session().fills != nullptr) fill_waits_.Forget(*connection);
   quotas_.Forget(*connection);
   shard_->Farewell(connection->session());
@@ -507,15 +508,12 @@ void ShardLoop::Close(Connection* connection) {
   clients_.Remove(connection);
 }
 
-void ShardLoop::RetryDeferred() {
-  std::vector<Connection*> deferred;
-  deferred.swap(deferred_);
-  for (Connection* connection : deferred) {
-    connection->deferred = false;
+void ShardLoop::WakeParked(WaitCauses causes) {
+  parked_.Wake(causes, [this](Connection* connection) {
     const bool reads_again = std::exchange(connection->throttled, false) && !connection->ended();
     if (reads_again) connection->stream().StartReading();
     Ready(connection);
-  }
+  });
 }
 
 void ShardLoop::CloseAll() {
@@ -551,6 +549,8 @@ void ShardLoop::OnTick() {
                                                   replication_.feeder().kept_bytes());
   const bool second_over = stats_.SampleIsDue(begin_ns);
   if (second_over) {
+    // No command stays parked for longer without being judged again.
+    WakeParked(WaitCauses::All());
     stats_.Sample(begin_ns, {.commands = shard_->services().stats->total_calls,
                              .bytes_in = bytes_in,
                              .bytes_out = bytes_out});

@@ -32,6 +32,7 @@
 #include "loop/idle_spin.h"
 #include "loop/long_command.h"
 #include "loop/loop_stats.h"
+#include "loop/parked_clients.h"
 #include "loop/remote_requests.h"
 #include "loop/reply_sender.h"
 #include "loop/shard_borrower.h"
@@ -94,7 +95,7 @@ class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedSh
   ClientTable& clients() { return clients_; }
   const LoopFigures& figures() const { return stats_.figures(); }
   // Clients whose command waits for the end of a pause.
-  size_t deferred_count() const { return deferred_.size(); }
+  const ParkedClients& parked() const { return parked_; }
   // Whether replies leave through io_uring.
   bool uses_ring() const { return sender_.uses_ring(); }
   void Ready(Connection* connection) override;
@@ -115,7 +116,7 @@ class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedSh
   void Wake() override { loop_->Wake(); }
   void ReleaseHeld() override;
   void DropHeld() override;
-  void RetryDeferred() override;
+  void WakeParked(WaitCauses causes) override;
 
  private:
   using Work = CommandBatch::Work;
@@ -159,9 +160,9 @@ class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedSh
   // --- Long commands: shard_loop_yield.cc, shard_loop_busy.cc
   // A whole turn within the one whose command yields.
   void TurnWithin();
-  // The command that yielded is done: who stood back is served.
-  void RetryEverywhere();
-  void RetryStoodBack();
+  // Wakes the commands that any shard has parked for these causes, and serves blocked clients.
+  void WakeEverywhere(WaitCauses causes);
+  void WakeHere(WaitCauses causes);
   // Requests of other shards' clients that were taken out of their batches.
   void RunLate();
 
@@ -202,7 +203,7 @@ class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedSh
   CommandRouter router_;
   std::vector<Connection*> ready_;
   std::vector<Session*> noted_;  // with new output, from the outbox
-  std::vector<Connection*> deferred_;
+  ParkedClients parked_;
   std::vector<Connection*> held_;  // have replies that wait for the disk
   IdleSpin idle_spin_;
   TurnSlices slices_;             // of a cluster's node

@@ -27,7 +27,7 @@ void ShardLoop::BecomeBusy() {
 }
 
 void ShardLoop::EndBusy() {
-  if (long_command_.TakeYield()) RetryEverywhere();
+  if (long_command_.TakeYield()) WakeEverywhere({WaitCause::kLongCommand});
   const auto [client, became_ready] = long_command_.End(remote_.spare_slots());
   if (became_ready) Ready(client);
 }

@@ -57,22 +57,22 @@ void ShardLoop::TurnWithin() {
   batch_ = std::move(outer);
 }
 
-void ShardLoop::RetryEverywhere() {
-  RetryStoodBack();
+void ShardLoop::WakeEverywhere(WaitCauses causes) {
+  WakeHere(causes);
   if (pool_ == nullptr) return;
   for (ShardLoop* loop : pool_->loops) {
-    if (loop != this) router_.Notify(loop->shard_->index(), [loop] { loop->RetryStoodBack(); });
+    if (loop != this) router_.Notify(loop->shard_->index(), [=] { loop->WakeHere(causes); });
   }
 }
 
-void ShardLoop::RetryStoodBack() {
-  RetryDeferred();
+void ShardLoop::WakeHere(WaitCauses causes) {
+  WakeParked(causes);
   if (pool_ != nullptr && shard_->has_unserved()) RunAlone([this] { shard_->ServeUnserved(); });
 }
 
 void ShardLoop::RunLate() {
   while (!stop_requested() && remote_.RunNextLate()) {
-    if (long_command_.TakeYield()) RetryEverywhere();
+    if (long_command_.TakeYield()) WakeEverywhere({WaitCause::kLongCommand});
     remote_.AnswerLate();
   }
 }

@@ -324,7 +324,7 @@ void Replication::EndFailover(const char* how) {
   failover_.reset();
   parts_.shard->pause() = {};
   ServerControl* const server = parts_.shard->services().process->server;
-  if (server != nullptr) server->PauseChanged();
+  if (server != nullptr) server->WakeParked(WaitCause::kPause);
 }
 
 void Replication::StepFailover() {

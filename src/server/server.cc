@@ -540,8 +540,8 @@ Status Server::RewriteConfig() {
   return Status::Ok();
 }
 
-void Server::PauseChanged() {
-  for (ShardLoop* loop : shard_loops_) loop->RetryDeferred();
+void Server::WakeParked(WaitCause cause) {
+  for (ShardLoop* loop : shard_loops_) loop->WakeParked({cause});
 }
 
 void Server::ResetStats() {

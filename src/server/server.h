@@ -72,7 +72,7 @@ class Server final : public ServerControl {
   // --- ServerControl ---
   Status Shutdown(const ShutdownRequest& request) override;
   Status RewriteConfig() override;
-  void PauseChanged() override;
+  void WakeParked(WaitCause cause) override;
   void ResetStats() override;
   size_t BlockedClientCount() const override;
   void Sleep(int64_t duration_us) override;

@@ -104,7 +104,7 @@ void Server::InfoServer(InfoWriter& out) {
 
 size_t Server::BlockedClientCount() const {
   size_t count = shard_->services().process->blocking->session_count();
-  for (ShardLoop* loop : shard_loops_) count += loop->deferred_count();
+  for (ShardLoop* loop : shard_loops_) count += loop->parked().size();
   return count;
 }
 
@@ -122,6 +122,17 @@ void Server::InfoClients(InfoWriter& out) {
   out.Field("client_recent_max_output_buffer", uint64_t{peaks.output_bytes});
   const BlockingTable& blocking = *shard_->services().process->blocking;
   out.Field("blocked_clients", uint64_t{BlockedClientCount()});
+  std::string parked;
+  for (size_t i = 1; i < kWaitCauseNames.size(); ++i) {
+    size_t of_cause = 0;
+    for (ShardLoop* loop : shard_loops_)
+      of_cause += loop->parked().CountOf(static_cast<WaitCause>(i));
+    parked.append(i == 1 ? "" : ",")
+        .append(kWaitCauseNames[i])
+        .append("=")
+        .append(std::to_string(of_cause));
+  }
+  out.Field("parked_clients", parked);
   out.Field("tracking_clients", uint64_t{shard_->services().process->tracking->client_count()});
   out.Field("clients_in_timeout_table", 0);
   out.Field("total_blocking_keys", uint64_t{blocking.key_count()});

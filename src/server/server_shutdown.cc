@@ -80,7 +80,7 @@ void Server::EndFarewell() {
   farewell_look_->Stop();
   farewell_.reset();
   shard_->pause() = {};
-  PauseChanged();
+  WakeParked(WaitCause::kPause);
   std::vector<Session*> waiting;
   shard_->services().clients->ForEach([&](Session& session, const ClientSocket&) {
     const bool has_asked = std::ranges::count(farewell_clients_, session.id) > 0;

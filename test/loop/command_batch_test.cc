@@ -179,7 +179,7 @@ TEST_CASE("who waits for something is not parsed") {
   const std::string input = Echoes(1);
   std::vector<Connection*> ready;
   for (uint64_t id = 1; id <= 4; ++id) ready.push_back(bench.Add(id, input));
-  ready[0]->deferred = true;
+  ready[0]->parked_for = WaitCause::kPause;
   ready[1]->waiting = Waiting::kShards;
   ready[2]->Kill();
   bench.batch.Serve(&ready);

@@ -123,7 +123,7 @@ class HarnessServer final : public ServerControl {
   explicit HarnessServer(FakeClock* clock) : clock_(clock) {}
   Status Shutdown(const ShutdownRequest& request) override;
   Status RewriteConfig() override;
-  void PauseChanged() override { ++pauses_changed; }
+  void WakeParked(WaitCause /*cause*/) override { ++pauses_changed; }
   void ResetStats() override { ++stats_resets; }
   void Sleep(int64_t duration_us) override { clock_->AdvanceMs(duration_us / 1000); }
 

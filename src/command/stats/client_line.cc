@@ -108,6 +108,7 @@ std::string ClientLine(const Session& session, const Transport& transport, UnixM
   AddNumber(&line, "tot-net-in", session.bytes_in);
   AddNumber(&line, "tot-net-out", session.bytes_out);
   AddNumber(&line, "tot-cmds", session.commands);
+  if (!transport.waits_for.empty()) Add(&line, "wait", transport.waits_for);
   return line;
 }
 

@@ -253,7 +253,7 @@ Readiness ReadinessOf(const Services& services, const Session& session, const Co
   }
   const bool stands_back = keyspace.locks().keys_are_locked() &&
                            services.dispatcher->MustStandBack(session, command, argv);
-  return stands_back ? Readiness::kLater : Readiness::kReady;
+  return stands_back ? Readiness::kLocked : Readiness::kReady;
 }
 
 // Not those of copies: such a command is likely to run on another node.

@@ -18,10 +18,17 @@ namespace torc {
 
 enum class Readiness : uint8_t {
   kReady,
-  kLater,       // they are locked, or on their way from the disk
+  kLater,       // they are on their way from the disk
+  kLocked,      // by a command that has yielded
   kUnreadable,  // the disk has failed to read one
   kTooLarge,    // their values do not fit into memory together
 };
+
+// kNone unless the call is to wait.
+constexpr WaitCause WaitCauseOf(Readiness readiness) {
+  if (readiness == Readiness::kLocked) return WaitCause::kLongCommand;
+  return readiness == Readiness::kLater ? WaitCause::kTier : WaitCause::kNone;
+}
 
 inline constexpr std::string_view kUnreadableKeyError =
     "IOERR A key cannot be read from the disk tier. The server's log has the cause";

@@ -11,7 +11,8 @@ namespace torc {
 namespace {
 
 void NoteChange(CommandContext& context) {
-  if (context.services.process->server != nullptr) context.services.process->server->PauseChanged();
+  if (context.services.process->server != nullptr)
+    context.services.process->server->WakeParked(WaitCause::kPause);
 }
 
 void ClientPause(CommandContext& context, ArgCursor args) {

@@ -38,10 +38,12 @@ Advanced AdvanceDelmatch(CommandContext& context) {
   while (!deletion.is_over()) {
     const std::vector<std::string_view> argv(deletion.args().begin(), deletion.args().end());
     const DbIndex own_db = std::exchange(session.db, deletion.db());
-    const bool waits = has_turns && ReadinessOf(context.services, session, deletion.command(), argv,
-                                                {}) == Readiness::kLater;
+    session.wait_cause =
+        has_turns
+            ? WaitCauseOf(ReadinessOf(context.services, session, deletion.command(), argv, {}))
+            : WaitCause::kNone;
     session.db = own_db;
-    if (waits) return Advanced::kWaits;
+    if (session.wait_cause != WaitCause::kNone) return Advanced::kWaits;
     RunNextCall(context, deletion, argv);
     if (slice_ns > 0 && process.clock->MonoNs() >= end_ns && !deletion.is_over())
       return Advanced::kPartly;

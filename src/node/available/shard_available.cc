@@ -224,8 +224,9 @@ Route ShardAvailable::JudgeAvailable(Session& session, const Command& command, A
   // The node that a command is forwarded to would not know how many copies are wanted.
   const auto owner = reads_several && state_.parts.forwards ? std::nullopt : OwnerElsewhere(slot);
   if (!owner)
-    return reads_several && !fetches_.HasFetched(session, command, argv) ? kRetryRoute
-                                                                         : JudgeMemory(command);
+    return reads_several && !fetches_.HasFetched(session, command, argv)
+               ? Route::Parked(WaitCause::kCopies)
+               : JudgeMemory(command);
   // A forwarded read would not be tracked.
   const bool is_tracked = session.tracking != nullptr && command.Has(kReadonly) &&
                           command.spec.group != torc::Group::kCluster &&
@@ -243,7 +244,8 @@ Route ShardAvailable::JudgeAcrossSlots(Session& session, const Command& command,
   const bool reads_several = ReadsSeveral(session, command);
   if (is_mixed)
     return reads_several ? Route::Refused(kMixed) : Route{.kind = Route::Kind::kCoordinated};
-  if (reads_several && !fetches_.HasFetched(session, command, argv)) return kRetryRoute;
+  if (reads_several && !fetches_.HasFetched(session, command, argv))
+    return Route::Parked(WaitCause::kCopies);
   const ShardState& first = state_.Of(state_.PartitionOfSlot(state_.slot));
   const auto is_elsewhere = [&](const CallKey& key) {
     const int slot = KeySlot(key.text).value();
@@ -269,7 +271,7 @@ Route ShardAvailable::JudgeMemory(const Command& command) {
   const bool is_held = state_.parts.shared_state->window.bytes_max == 0;
   if (!is_held) return {.kind = Route::Kind::kAvailable};
   state_.copy_reads.RetryAt(state_.parts.now().value() + kHeldRetryUs);
-  return kRetryRoute;
+  return Route::Parked(WaitCause::kMemory);
 }
 
 ColdReads::Need ShardAvailable::NeedOf(DbIndex db, const Command& command, Argv argv) {
@@ -286,10 +288,10 @@ ColdReads::Need ShardAvailable::NeedOf(DbIndex db, const Command& command, Argv 
 Route ShardAvailable::JudgeAtShard(DbIndex db, const Command& command, Argv argv) {
   const PartitionId partition = state_.PartitionOfSlot(state_.slot);
   ShardAvailable& owner = state_.Of(partition).available;
-  if (owner.moving_ == partition.value()) return kRetryRoute;
+  if (owner.moving_ == partition.value()) return Route::Parked(WaitCause::kAvailable);
   const ColdReads::Need need =
       state_.Holds(partition) ? owner.NeedOf(db, command, argv) : ColdReads::Need::kNone;
-  if (need == ColdReads::Need::kWait) return kRetryRoute;
+  if (need == ColdReads::Need::kWait) return Route::Parked(WaitCause::kAvailable);
   if (need == ColdReads::Need::kUnreadable) return Route::Refused(kUnreadableKeyError);
   const KeyspaceTier* const tier = state_.parts.shard->keyspace().tier();
   if (tier == nullptr) return {.kind = Route::Kind::kAvailable};

@@ -184,7 +184,7 @@ Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, c
   const size_t limit_bytes = state_->parts.shard->eviction().budget().limit_bytes();
   const bool never_fits = limit_bytes != 0 && bytes > limit_bytes;
   if (never_fits && command.Has(kDenyOom)) return Route::Refused(errors::kOom);
-  if (!state_->window.Admits(bytes)) return kRetryRoute;
+  if (!state_->window.Admits(bytes)) return Route::Parked(WaitCause::kMemory);
   return std::nullopt;
 }
 
@@ -264,9 +264,10 @@ Route CallRouter::JudgeAvailableRound(const Session& session, const Command& com
     return Route::RefusedForNow(kBehindRefused);
   if (state_->Of(partition).paused.Has(partition)) {
     // A read from a copy needs no leader.
-    if (state_->GroupOf(partition).leading || session.forward_round != 0) return kRetryRoute;
+    if (state_->GroupOf(partition).leading || session.forward_round != 0)
+      return Route::Parked(WaitCause::kLeader);
     const Route route = JudgeElsewhere(session, command, came_us);
-    return session.reads_copy ? route : kRetryRoute;
+    return session.reads_copy ? route : Route::Parked(WaitCause::kLeader);
   }
   if (session.visiting && state_->refused.Has(session)) [[unlikely]]
     return SendBack();
@@ -305,7 +306,7 @@ Route CallRouter::JudgeNotLed(Session& session, const Command& command, Argv arg
       state_->cluster_map_count < state_->Of(partition).cluster_map_count) {
     // The partition's shard has a newer cluster map, which this shard is about to get.
     state_->copy_reads.RetryAt(state_->parts.now().value() + CopyReads::kPatienceUs);
-    return kRetryRoute;
+    return Route::Parked(WaitCause::kLeader);
   }
   // Any node may start a CLUSTERSCAN.
   if (command.spec.name == "clusterscan" && argv[1] == "0") return {};
@@ -315,7 +316,7 @@ Route CallRouter::JudgeNotLed(Session& session, const Command& command, Argv arg
 Route CallRouter::JudgeWithoutSlot(Session& session, const Command& command, Argv argv,
                                    std::optional<int64_t> came_us) {
   if (const auto route = coordinator_->AwaitMetadataLock(session, command)) {
-    if (came_us && route->kind == Route::Kind::kRetry) session.cluster->waits_since_us = came_us;
+    if (came_us && route->kind == Route::Kind::kParked) session.cluster->waits_since_us = came_us;
     return *route;
   }
   const bool is_of_cluster = command.spec.group == torc::Group::kSearch || IsMatchDeletion(command);
@@ -323,7 +324,8 @@ Route CallRouter::JudgeWithoutSlot(Session& session, const Command& command, Arg
     if (const auto route = coordinator_->RouteOf(session, command, argv)) return *route;
   }
   const bool publishes = command.Has(kPubsub) && command.Has(kMayReplicate) && !session.visiting;
-  if (publishes && state_->parts.shared_state->messages_out.is_full()) return kRetryRoute;
+  if (publishes && state_->parts.shared_state->messages_out.is_full())
+    return Route::Parked(WaitCause::kMessages);
   if (command.spec.name == "readonly") ClusterPartOf(session, state_->parts).said_readonly = true;
   if (command.Has(kAllPartitions) && session.transaction == nullptr && !session.visiting) {
     const Route route = JudgeWholeNode(session, command, argv, came_us);
@@ -367,7 +369,7 @@ Route CallRouter::JudgeElsewhere(Session& session, const Command& command,
     if (metadata_->has_pending() ||
         now_us < state_->parts.shared_state->text_kept_at_us + kTextSpreadsUs) {
       state_->copy_reads.RetryAt(now_us + kTextSpreadsUs / 10);
-      return kRetryRoute;
+      return Route::Parked(WaitCause::kMetadata);
     }
   }
   const int64_t current_us = state_->Of(partition).copy_reads.current_us(partition);
@@ -385,7 +387,7 @@ Route CallRouter::JudgeElsewhere(Session& session, const Command& command,
     session.reads_copy = verdict == CopyReads::Verdict::kHere;
     if (verdict == CopyReads::Verdict::kLater) {
       client.waits_since_us = read.came_us;
-      return kRetryRoute;
+      return Route::Parked(WaitCause::kCopies);
     }
   }
   if (!session.reads_copy) client.seen_elsewhere[partition.value()] = true;

@@ -72,8 +72,8 @@ Route CallRouter::JudgeWholeNode(Session& session, const Command& command, Argv 
   Route route;
   if (state_->cluster_map.primaries.empty() &&
       state_->parts.shared_state->former_leads.has_recovered()) {
-    route =
-        now_us < since_us + kFlushPatienceUs ? kRetryRoute : Route::Refused(errors::kClusterDown);
+    route = now_us < since_us + kFlushPatienceUs ? Route::Parked(WaitCause::kLeader)
+                                                 : Route::Refused(errors::kClusterDown);
   } else if (is_scan) {
     route = JudgeScan(argv, since_us);
   } else {
@@ -82,9 +82,9 @@ Route CallRouter::JudgeWholeNode(Session& session, const Command& command, Argv 
     if (route.is_local() && state_->parts.shard->exclusive() && state_->available.Flushes(db))
       route = FlushAvailable(session, db);
   }
-  if (route.kind == Route::Kind::kRetry) state_->copy_reads.RetryAt(now_us + kLookAgainUs);
+  if (route.kind == Route::Kind::kParked) state_->copy_reads.RetryAt(now_us + kLookAgainUs);
   // A local command is routed again once all shards are borrowed.
-  if (route.kind == Route::Kind::kRetry ||
+  if (route.kind == Route::Kind::kParked ||
       (route.is_local() && !state_->parts.shard->exclusive())) {
     client.waits_since_us = since_us;
   }
@@ -114,7 +114,7 @@ Route CallRouter::JudgeScan(Argv argv, int64_t came_us) {
     const auto copy =
         state_->copy_reads.Await({partition, {}, current_us, came_us, now_us}, needed_us);
     if (copy == CopyReads::Verdict::kPrimary) return Route::Refused(kScanUnconfirmed);
-    if (copy == CopyReads::Verdict::kLater) route = kRetryRoute;
+    if (copy == CopyReads::Verdict::kLater) route = Route::Parked(WaitCause::kCopies);
   }
   return route;
 }
@@ -136,7 +136,7 @@ Route CallRouter::JudgeFlush(ClusterSession& client, std::optional<DbIndex> db, 
   const int64_t until_us = came_us + kFlushPatienceUs;
   const bool is_late = state_->parts.now().value() >= until_us;
   if (client.flush != nullptr && !client.flush->is_done) {
-    return is_late ? Route::Refused(kFlushUnconfirmed) : kRetryRoute;
+    return is_late ? Route::Refused(kFlushUnconfirmed) : Route::Parked(WaitCause::kCopies);
   }
   client.flushed.resize(state_->groups.size());
   const int64_t now_s = state_->NowS();
@@ -152,7 +152,8 @@ Route CallRouter::JudgeFlush(ClusterSession& client, std::optional<DbIndex> db, 
     }
   }
   // Proposing a unit during a hand-over would end the term and close the client's connection.
-  if (handed_over.empty()) return hands_over && !is_late ? kRetryRoute : Route();
+  if (handed_over.empty())
+    return hands_over && !is_late ? Route::Parked(WaitCause::kLeader) : Route();
   // An operator who flushes a drained node does not mean to delete the cluster's keys.
   if (IsDrained(state_->cluster_map)) return Route::Refused(kFlushAfterDrain);
   if (is_late) return Route::Refused(kFlushUnconfirmed);
@@ -162,7 +163,7 @@ Route CallRouter::JudgeFlush(ClusterSession& client, std::optional<DbIndex> db, 
   client.flush->db = db;
   client.flush->until_us = until_us;
   state_->outgoing.push_back({.kind = ToConsensus::Kind::kFlush, .flush = client.flush});
-  return kRetryRoute;
+  return Route::Parked(WaitCause::kCopies);
 }
 
 // In slices before the command itself, with a pause in which the other owners hear of each.
@@ -177,7 +178,7 @@ Route CallRouter::FlushAvailable(Session& session, std::optional<DbIndex> db) {
       state_->available.Flush(db, is_flushed, client.flushed_slots, session.write_copies);
   if (client.flushed_slots == kSlotCount) return {};
   state_->copy_reads.RetryAt(state_->parts.now().value() + kPauseUs);
-  return kRetryRoute;
+  return Route::Parked(WaitCause::kAvailable);
 }
 
 }  // namespace torc::cluster

@@ -85,7 +85,7 @@ std::optional<Route> CallRouter::JudgeLocks(const Session& session, const Comman
   const bool holds_up_others = session.forward_round != 0 || session.visiting;
   const bool is_stuck = state_->parts.now() >= *since + kLockIsStuckUs;
   if (!is_stuck || state_->slot == kNoSlot || (!holds_up_others && !session.standalone)) {
-    return kRetryRoute;
+    return Route::Parked(WaitCause::kLock);
   }
   NoteRefused(session);
   return SendBack();

@@ -49,16 +49,19 @@ void ShardGroups::ReleaseSpareRoom() {
   ReleaseThreadCache();
 }
 
-bool ShardGroups::TakeResumed() {
+WaitCauses ShardGroups::TakeEndedWaits() {
   if (!state_.paused.empty()) state_.paused.ResumeLate(state_.parts.now());
   if (state_.copy_reads.waiting()) state_.copy_reads.NoteTime(state_.parts.now().value());
-  const bool has_news = state_.copy_reads.TakeNews();
-  const bool has_fetched = state_.available.TakeResumed();
-  const bool may_publish = std::exchange(may_publish_, false);
-  const bool may_write = state_.window.TakeOpened();
-  const bool is_unlocked = state_.locks.TakeResumed();
-  return state_.paused.TakeResumed() || is_unlocked || has_news || has_fetched || may_publish ||
-         may_write;
+  using enum WaitCause;
+  WaitCauses ended;
+  // It also has the timer of all waits that look again after a while.
+  if (state_.copy_reads.TakeNews()) ended.Add({kCopies, kLeader, kMemory, kMetadata, kAvailable});
+  if (state_.available.TakeResumed()) ended.Add({kCopies, kAvailable});
+  if (std::exchange(may_publish_, false)) ended.Add({kMessages, kMemory});
+  if (state_.window.TakeOpened()) ended.Add({kMemory});
+  if (state_.locks.TakeResumed()) ended.Add({kLock});
+  // Whatever a command waits for here, its partition may now be served elsewhere.
+  return state_.paused.TakeResumed() ? WaitCauses::All() : ended;
 }
 
 bool ShardGroups::WorkBetweenTurns() {

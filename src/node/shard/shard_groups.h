@@ -59,9 +59,8 @@ class ShardGroups final : public BackgroundWork {
   bool BeginTurn(bool has_cold_news = false);
   // Whether held replies may be released. Resets the flag.
   bool TakeRelease() { return std::exchange(state_.release, false); }
-  // Whether all shards should retry the requests that wait for a hand-over, a copy or room. Resets
-  // the flags.
-  bool TakeResumed();
+  // The causes for which all shards should wake their parked commands. Each is told once.
+  WaitCauses TakeEndedWaits();
   // Whether writers are waiting for room in the write window.
   bool holds_writers() const { return state_.window.is_awaited(); }
   const CopyReads& copy_reads() const { return state_.copy_reads; }

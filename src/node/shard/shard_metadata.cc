@@ -154,7 +154,7 @@ void ShardMetadata::FollowText(const SharedChange& change, When when) {
 void ShardMetadata::GrantLock(size_t shard, uint64_t ticket) {
   const auto grant = [holder = state_->shards[shard], ticket] {
     holder->metadata_hold.Grant(ticket, holder->parts.now());
-    holder->copy_reads.NoteNews();  // deferred commands are tried again
+    holder->copy_reads.NoteNews();  // parked commands are tried again
   };
   shard == state_->parts.shard->index()
       ? grant()

@@ -143,7 +143,7 @@ std::optional<Route> TxnCoordinator::AwaitMetadataLock(const Session& client,
   if (answer == MetadataHold::Answer::kHeld) return std::nullopt;
   if (answer == MetadataHold::Answer::kUnavailable) return Route::Refused(kMetadataIsLocked);
   state_->copy_reads.RetryAt(now.value() + kTxnLookUs);
-  return Route{.kind = Route::Kind::kRetry};
+  return Route::Parked(WaitCause::kMetadata);
 }
 
 // A forwarded command leaves no trace on its client's node.

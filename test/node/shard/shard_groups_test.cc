@@ -556,28 +556,28 @@ TEST_CASE("requests wait while another node takes over, and then hear where to g
   SUBCASE("it is done") {
     one.Tell({.kind = ToShard::Kind::kFollow, .partition = partition});
     CHECK(one.Run({"GET", "k"}).empty());
-    CHECK_FALSE(one.groups().TakeResumed());
+    CHECK(one.groups().TakeEndedWaits().empty());
     one.Tell(ClusterMapOfOther());
-    CHECK(one.groups().TakeResumed());
+    CHECK(one.groups().TakeEndedWaits().Has(WaitCause::kLeader));
     CHECK(one.Run({"GET", "k"}) == "-MOVED 7629 10.0.0.1:6379\r\n");
   }
   SUBCASE("the transfer target is slow") {
     one.Tell({.kind = ToShard::Kind::kFollow, .partition = partition});
     clock.AdvanceMs(4900);
-    CHECK_FALSE(one.groups().TakeResumed());
+    CHECK(one.groups().TakeEndedWaits().empty());
     CHECK(one.Run({"GET", "k"}).empty());
     clock.AdvanceMs(200);
-    CHECK(one.groups().TakeResumed());
+    CHECK(one.groups().TakeEndedWaits().Has(WaitCause::kLeader));
     CHECK(one.Run({"GET", "k"}).starts_with("-CLUSTERDOWN "));
   }
   SUBCASE("it is given up") {
     one.Tell({.kind = ToShard::Kind::kResume, .partition = partition});
-    CHECK(one.groups().TakeResumed());
+    CHECK(one.groups().TakeEndedWaits().Has(WaitCause::kLeader));
     CHECK(one.Run({"SET", "k", "v"}) == "+OK\r\n");
   }
   SUBCASE("it takes too long") {
     clock.AdvanceMs(1100);
-    CHECK(one.groups().TakeResumed());
+    CHECK(one.groups().TakeEndedWaits().Has(WaitCause::kLeader));
     CHECK(one.Run({"SET", "k", "v"}) == "+OK\r\n");
   }
 }
@@ -593,12 +593,12 @@ TEST_CASE("requests wait for a while when their primary is lost") {
   CHECK(one.Run({"GET", "k"}).empty());
   SUBCASE("until there is another") {
     one.Tell(ClusterMapOfOther());
-    CHECK(one.groups().TakeResumed());
+    CHECK(one.groups().TakeEndedWaits().Has(WaitCause::kLeader));
     CHECK(one.Run({"GET", "k"}) == "-MOVED 7629 10.0.0.1:6379\r\n");
   }
   SUBCASE("and not again while there is none") {
     clock.AdvanceMs(1100);
-    CHECK(one.groups().TakeResumed());
+    CHECK(one.groups().TakeEndedWaits().Has(WaitCause::kLeader));
     CHECK(one.Run({"GET", "k"}) == "-CLUSTERDOWN Hash slot not served\r\n");
     lost = ClusterMapOfOther();
     lost.cluster_map->nodes[0].failed = true;
