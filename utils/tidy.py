@@ -2,6 +2,7 @@
 """Checks the rules of the house that a compiler does not: `utils/tidy.py [ROOT]`.
 
 - Rooms: the table in src/README.md says which room lies on which floor; an include goes to a lower floor.
+  A room's own README.md may have such a table of its folders.
 - Packages: who alone may name libuv, RocksDB, jemalloc, Abseil's text functions, Lua.
 - Calls that make behaviour depend on the machine (clocks, randomness, files, sockets, threads) stay at the edge.
 - The files of a room are compiled together, so functions in their unnamed namespaces have different names: another
@@ -24,7 +25,7 @@ import cxx_text  # noqa: E402
 import pages  # noqa: E402
 
 # (rule, path): the reason why this file of this repository may break this rule.
-EXCEPTIONS = {("folder-size", "src/node/txn"): "the coordinator is to get a folder of its own"}
+EXCEPTIONS = {}
 
 LINES_MAX_SOURCE = 600
 LINES_MAX_HEADER = 350
@@ -131,6 +132,30 @@ class Rooms:
         return kind == "types/*" and re.fullmatch(r"types/(\w+)/\1\.h", target_path) is not None
 
 
+class Folders:
+    """The floors within a room, if its README.md has a table of them. Files outside its folders are on floor 0."""
+
+    def __init__(self, room, markdown):
+        self.room = room
+        self.floors = {f"{room}/{name}": floor for name, floor in Rooms(markdown).floors.items()}
+
+    def _of(self, path):
+        return "/".join(path.split("/")[:-1][:self.room.count("/") + 2])
+
+    def objection(self, path, target_path):
+        """Why src/<path> must not include src/<target_path> of the same room; None when it may."""
+        own, target = self._of(path), self._of(target_path)
+        if not self.floors or own == target:
+            return None
+        floors = {self.room: 0, **self.floors}
+        for folder in own, target:
+            if folder not in floors:
+                return f"{folder} is on no floor of src/{self.room}/README.md"
+        if floors[target] >= floors[own]:
+            return f"{own} is on floor {floors[own]} of its room, {target} on floor {floors[target]}"
+        return None
+
+
 class Tidy:
     def __init__(self, root, exceptions):
         self.root = root
@@ -139,6 +164,7 @@ class Tidy:
         self.unnamed = {}  # (room, function in an unnamed namespace) → the file that has it
         self.findings = []
         self.rooms = Rooms(self.read("src/README.md"))
+        self.folders = {}  # by room
 
     def read(self, path):
         try:
@@ -231,6 +257,10 @@ class Tidy:
                 self.report(path, line, "include", f'"{name}" is not a path below src/')
             else:
                 objection = self.rooms.objection(room, name)
+                if self.rooms.of(name) == room:
+                    if room not in self.folders:
+                        self.folders[room] = Folders(room, self.read(f"src/{room}/README.md"))
+                    objection = self.folders[room].objection(path[4:], name)
                 if objection:
                     self.report(path, line, "include", f'"{name}": {objection}')
 

@@ -7,7 +7,7 @@
 
 #include "engine/shard.h"
 #include "loop/fill_waits.h"
-#include "node/available/shard_available.h"
+#include "node/shard/shard_available.h"
 
 namespace torc {
 

@@ -21,7 +21,7 @@
 #include "loop/connection.h"
 #include "loop/long_command.h"
 #include "loop/shard_borrower.h"
-#include "node/shard/shard_groups.h"
+#include "node/groups/shard_groups.h"
 
 namespace torc {
 

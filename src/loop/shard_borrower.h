@@ -15,7 +15,7 @@
 #include "engine/shard.h"
 #include "engine/world.h"
 #include "loop/connection.h"
-#include "node/shard/shard_groups.h"
+#include "node/groups/shard_groups.h"
 
 namespace torc {
 

@@ -41,7 +41,7 @@
 #include "loop/turn_slices.h"
 #include "loop/user_quotas.h"
 #include "net/event_loop.h"
-#include "node/shard/shard_groups.h"
+#include "node/groups/shard_groups.h"
 
 namespace torc {
 

@@ -13,7 +13,7 @@
 
 #include "base/log.h"
 #include "loop/shard_loop.h"
-#include "node/shard/put_aside.h"
+#include "node/groups/put_aside.h"
 
 namespace torc {
 

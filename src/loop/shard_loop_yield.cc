@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "loop/shard_loop.h"
-#include "node/shard/put_aside.h"
+#include "node/groups/put_aside.h"
 
 namespace torc {
 

@@ -64,7 +64,7 @@ enum class DriverBug : uint8_t {
   kChangeLeavesNoAge,     // a leader tells a key's age as if it had not changed
   kReadLocksGivenUp,      // a transaction that writes gives up its read locks when it prepares
   kReadLocksNotRestored,  // a new leader forgets the read locks of intents
-  // --- Batches (txn/write_queues.h)
+  // --- Batches (coordinator/write_queues.h)
   kBatchInterleaved,  // a write begins before the one ahead of it has asked its last steps
 };
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "node/driver/boot_clock.h"
+#include "node/shared/boot_clock.h"
 
 namespace torc {
 
@@ -10,7 +10,8 @@ ClusterMember::ClusterMember(Parts parts)
     : parts_(std::move(parts)),
       shared_state_(static_cast<size_t>(parts_.options->partitions)),
       link_proof_(parts_.options->secret, parts_.options->name, parts_.entropy),
-      available_(parts_.options->name, *parts_.shards[0].groups.shard->services().process),
+      available_(parts_.options->name, *parts_.shards[0].groups.shard->services().process,
+                 cluster::RunAvailableForm),
       ports_(parts_.shards.size()),
       consensus_(PartsOfConsensus(), parts_.fail) {
   std::vector<cluster::ShardGroups*> all;

@@ -10,13 +10,13 @@
 #include <string>
 #include <vector>
 
-#include "node/admin/cluster_options.h"
 #include "node/available/available_node.h"
-#include "node/driver/consensus_thread.h"
+#include "node/consensus/consensus_thread.h"
+#include "node/groups/shard_groups.h"
 #include "node/link_proof.h"
-#include "node/shard/shard_groups.h"
-#include "node/shard_link.h"
-#include "node/shared_node_state.h"
+#include "node/shared/cluster_options.h"
+#include "node/shared/shard_link.h"
+#include "node/shared/shared_node_state.h"
 
 namespace torc {
 

@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "net/event_loop.h"
-#include "node/available/shard_available.h"
+#include "node/shard/shard_available.h"
 #include "store/flush_key.h"
 #include "types/string/string.h"
 

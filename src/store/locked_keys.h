@@ -49,7 +49,7 @@ class KeyLocks {
     keys_are_locked_ = borrowed_locks_ || !locks_.empty();
   }
   // A pinned key neither expires nor is evicted either. Who may change it is not the keyspace's
-  // affair: a transaction of a cluster has it (node/txn/lock_table.h). Pins are counted.
+  // affair: a transaction of a cluster has it (node/shard/lock_table.h). Pins are counted.
   void Pin(uint64_t hash) { ++pins_[hash]; }
   void Unpin(uint64_t hash) {
     if (--pins_.at(hash) == 0) pins_.erase(hash);

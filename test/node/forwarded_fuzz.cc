@@ -8,11 +8,11 @@
 #include "base/check.h"
 #include "cluster/topology/node_metadata.h"
 #include "command/cluster/available_policy.h"
-#include "node/driver/messages.h"
-#include "node/integrity/compared_range.h"
-#include "node/transfer/partition_state.h"
 #include "node/transfer/snapshot_transfer.h"
-#include "node/txn/txn_message.h"
+#include "node/wire/compared_range.h"
+#include "node/wire/messages.h"
+#include "node/wire/partition_state.h"
+#include "node/wire/txn_message.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
   using namespace torc::cluster;

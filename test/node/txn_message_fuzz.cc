@@ -8,8 +8,8 @@
 #include <string_view>
 
 #include "base/check.h"
-#include "node/shard/unit_codec.h"
-#include "node/txn/txn_message.h"
+#include "node/wire/txn_message.h"
+#include "node/wire/unit_codec.h"
 
 namespace torc::cluster {
 namespace {

@@ -146,7 +146,7 @@ class Steps(Sandbox):
         self.assertEqual((done.returncode, done.stdout), (1, "--- r/p.2\nWARNING: ThreadSanitizer: data race\n"))
 
     def test_a_path_leads_to_the_test_of_its_room(self):
-        rooms = {"src/wal/batch.cc": "wal", "src/node/driver/consensus.cc": "node", "test/types/zset": "types_zset",
+        rooms = {"src/wal/batch.cc": "wal", "src/node/consensus/consensus.cc": "node", "test/types/zset": "types_zset",
                  "src/features/acl/x.h": "features_acl", "test/sim/driver/x.cc": "sim_driver", "src/main.cc": "",
                  "test/support/x.cc": "", "README.md": ""}
         for path, room in rooms.items():

@@ -104,6 +104,18 @@ class OneBrokenRule(unittest.TestCase):
                 pragma = "#pragma once\n" if path.endswith(".h") else "\n"
                 self.expect("include", path, f'{pragma}#include "{included}"\n', line=2)
 
+    def test_floors_of_the_folders_of_a_room(self):
+        room = {"src/ds/README.md": "| 1 | `low/` | a | |\n| 2 | `high/` | b | |\n| 2 | `beside/` | c | |\n",
+                **{f"src/ds/{folder}/a.h": "#pragma once\n" for folder in ("low", "high", "beside", "unlisted")}}
+        for path, included, is_allowed in [
+            ("high/b.cc", "low/a.h", True), ("high/deep/b.cc", "high/a.h", True), ("low/b.cc", "ring.h", True),
+            ("low/b.cc", "high/a.h", False), ("high/b.cc", "beside/a.h", False), ("b.cc", "low/a.h", False),
+            ("high/b.cc", "unlisted/a.h", False), ("unlisted/b.cc", "low/a.h", False),
+        ]:
+            with self.subTest(path=path, included=included):
+                found = findings_of({**room, f"src/ds/{path}": f'#include "ds/{included}"\n'})
+                self.assertEqual([" include: " in finding for finding in found], [] if is_allowed else [True])
+
     def test_files_of_a_folder(self):
         files = {f"src/ds/part/f{i}.cc": "" for i in range(tidy.FILES_MAX_FOLDER)}
         self.assertEqual(findings_of(files), [])

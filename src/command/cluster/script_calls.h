@@ -1,7 +1,7 @@
 #pragma once
 
 // ScriptCalls: where the calls of a script go whose keys may be on any node of a cluster. Such a
-// script changes nothing while it runs, and may be stopped and run again (node/txn/script_driver.h).
+// script changes nothing while it runs, and may be stopped and run again (node/coordinator/script_driver.h).
 
 #include <cstdint>
 

@@ -2,7 +2,7 @@
 
 // MatchDeletion: DELMATCH or POOL FLUSH as a series of SCAN and UNLINK calls, each atomic by itself. Whoever runs them
 // serves other clients in between: key_match_command.cc on a single server, and the coordinator in a
-// cluster (node/txn/coordinated_command.h). So logs, replicas and copies see only UNLINK.
+// cluster (node/coordinator/coordinated_command.h). So logs, replicas and copies see only UNLINK.
 
 #include <cstdint>
 #include <memory>

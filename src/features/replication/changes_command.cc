@@ -4,7 +4,7 @@
 // Whoever comes too late is told so.
 //
 // A place is "history:position:database". The reply ends where the last transaction or script does.
-// In a cluster, node/shard/change_history.h has the changes and says what a place is.
+// In a cluster, node/shared/change_history.h has the changes and says what a place is.
 
 #include <algorithm>
 #include <optional>

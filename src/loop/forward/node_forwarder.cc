@@ -10,7 +10,7 @@
 #include "engine/shard.h"
 #include "loop/forward/forwarded_scripts.h"
 #include "loop/remote_requests.h"
-#include "node/txn/txn_times.h"
+#include "node/wire/txn_times.h"
 #include "resp/errors.h"
 #include "resp/resp_text.h"
 

@@ -29,8 +29,8 @@
 #include "loop/connection.h"
 #include "loop/forward/node_link.h"
 #include "net/timer.h"
+#include "node/groups/shard_groups.h"
 #include "node/link_proof.h"
-#include "node/shard/shard_groups.h"
 #include "torc/env.h"
 #include "torc/status.h"
 

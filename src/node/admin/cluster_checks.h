@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "node/admin/cluster_options.h"
+#include "node/shared/cluster_options.h"
 #include "torc/status.h"
 
 namespace torc::cluster {

@@ -22,7 +22,7 @@
 #include "base/ids.h"
 #include "cluster/topology/metadata_record.h"
 #include "node/admin/user_edits.h"
-#include "node/shard_link.h"
+#include "node/shared/shard_link.h"
 
 namespace torc::cluster {
 

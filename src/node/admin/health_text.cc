@@ -8,8 +8,8 @@
 #include "base/text.h"
 #include "cluster/topology/topology_voters.h"
 #include "node/admin/drain_check.h"
-#include "node/driver/cluster_map.h"
 #include "node/driver_bug.h"
+#include "node/shared/cluster_map.h"
 
 namespace torc::cluster {
 namespace {

@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "cluster/topology/topology_state.h"
-#include "node/shard_link.h"
+#include "node/shared/shard_link.h"
 
 namespace torc::cluster {
 

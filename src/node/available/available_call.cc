@@ -9,8 +9,9 @@
 #include "base/text.h"
 #include "command/expiry_args.h"
 #include "command/key_extraction.h"
-#include "node/txn/plan.h"
+#include "node/wire/call_keys.h"
 #include "resp/errors.h"
+#include "resp/reply_parts.h"
 #include "types/string/string.h"
 
 namespace torc::cluster {

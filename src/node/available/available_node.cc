@@ -6,17 +6,11 @@
 #include "base/hash.h"
 #include "base/memory.h"
 #include "node/available/vnode.h"
-#include "node/shard/call_router.h"
 
 namespace torc::cluster {
 namespace {
 
 constexpr size_t kInboxBytesMax = size_t{64} << 20;
-
-// The handler of all forms.
-void RunForm(CommandContext& context, ArgCursor /*args*/) {
-  static_cast<CallRouter*>(context.services.cluster)->available().Run(context);
-}
 
 void ShowPolicy(const AvailablePolicy& policy, InfoWriter& out) {
   std::string prefixes;
@@ -37,7 +31,8 @@ void ShowPolicy(const AvailablePolicy& policy, InfoWriter& out) {
 
 }  // namespace
 
-AvailableNode::AvailableNode(std::string_view cluster_name, const ProcessServices& process)
+AvailableNode::AvailableNode(std::string_view cluster_name, const ProcessServices& process,
+                             Handler run_form)
     : cluster_(HashBytes(cluster_name, 0)),
       process_(process),
       forms_(process.commands->size()),
@@ -47,7 +42,7 @@ AvailableNode::AvailableNode(std::string_view cluster_name, const ProcessService
     const AvailableCommand* const how = FindAvailableCommand(command);
     if (how == nullptr) continue;
     auto form = std::make_unique<Command>(command);
-    form->handler = RunForm;
+    form->handler = run_form;
     form->is_on_available_keys = true;
     form->reach = Reach::kKeys;
     forms_[command.index] = {&command, how, std::move(form)};

@@ -22,8 +22,8 @@
 #include "command/stats/info.h"
 #include "engine/shard.h"
 #include "node/available/available_commands.h"
-#include "node/shard_link.h"
-#include "node/shared_node_state.h"
+#include "node/shared/shard_link.h"
+#include "node/shared/shared_node_state.h"
 
 namespace torc::cluster {
 
@@ -100,8 +100,8 @@ class AvailableNode {
     std::unique_ptr<Command> form{};        // as it runs on available keys
   };
 
-  // `process` must outlive it.
-  AvailableNode(std::string_view cluster_name, const ProcessServices& process);
+  // `process` must outlive it. `run_form`: the handler of every command's form for available keys.
+  AvailableNode(std::string_view cluster_name, const ProcessServices& process, Handler run_form);
   ~AvailableNode();
   AvailableNode(const AvailableNode&) = delete;
   AvailableNode& operator=(const AvailableNode&) = delete;

@@ -7,7 +7,7 @@
 
 #include "available/message.h"
 #include "command/tier/readiness.h"
-#include "node/txn/call_keys.h"
+#include "node/wire/call_keys.h"
 
 namespace torc::cluster {
 

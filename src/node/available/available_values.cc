@@ -9,7 +9,7 @@
 #include "base/bytes.h"
 #include "base/key_slot.h"
 #include "base/text.h"
-#include "node/txn/call_keys.h"
+#include "node/wire/call_keys.h"
 #include "store/tier/keyspace_tier.h"
 #include "types/hash/hash.h"
 #include "types/hll/hyperloglog.h"

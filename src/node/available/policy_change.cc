@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "cluster/topology/metadata_record.h"
-#include "node/driver/cluster_map.h"
+#include "node/shared/cluster_map.h"
 
 namespace torc::cluster {
 namespace {

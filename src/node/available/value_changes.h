@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "available/item_name.h"
-#include "node/shard/unit_codec.h"
+#include "node/wire/unit_codec.h"
 
 namespace torc::cluster {
 

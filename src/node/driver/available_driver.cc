@@ -6,8 +6,8 @@
 #include "available/shard_routes.h"
 #include "base/log.h"
 #include "node/available/absent_nodes.h"
-#include "node/driver/cluster_map.h"
-#include "node/driver/messages.h"
+#include "node/shared/cluster_map.h"
+#include "node/wire/messages.h"
 
 namespace torc::cluster {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "cluster/common_time.h"
 #include "node/driver/driver_context.h"
-#include "node/driver/messages.h"
+#include "node/wire/messages.h"
 
 namespace torc::cluster {
 

@@ -10,7 +10,7 @@
 #include <functional>
 #include <utility>
 
-#include "node/driver/boot_clock.h"
+#include "node/shared/boot_clock.h"
 #include "torc/env.h"
 
 namespace torc::cluster {

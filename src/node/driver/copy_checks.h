@@ -21,8 +21,8 @@
 
 #include "cluster/node.h"
 #include "command/cluster/cluster_session.h"
-#include "node/driver/messages.h"
-#include "node/driver/proposal_tracker.h"
+#include "node/shared/proposal_tracker.h"
+#include "node/wire/messages.h"
 #include "wal/write_ahead_log.h"
 
 namespace torc::cluster {

@@ -14,7 +14,6 @@
 
 #include "bus/secret_authenticator.h"
 #include "cluster/node.h"
-#include "node/admin/cluster_options.h"
 #include "node/admin/user_edits.h"
 #include "node/available/available_files.h"
 #include "node/available/available_node.h"
@@ -22,10 +21,11 @@
 #include "node/driver/disk_watch.h"
 #include "node/driver/driver_host.h"
 #include "node/driver/log_damage.h"
-#include "node/driver/proposal_tracker.h"
 #include "node/link_proof.h"
-#include "node/shard_link.h"
-#include "node/shared_node_state.h"
+#include "node/shared/cluster_options.h"
+#include "node/shared/proposal_tracker.h"
+#include "node/shared/shard_link.h"
+#include "node/shared/shared_node_state.h"
 #include "wal/write_ahead_log.h"
 
 namespace torc::cluster {

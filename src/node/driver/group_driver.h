@@ -10,11 +10,11 @@
 #include <vector>
 
 #include "node/driver/clock_keeper.h"
+#include "node/driver/copy_lease_driver.h"
 #include "node/driver/driver_context.h"
 #include "node/driver/log_compactor.h"
 #include "node/driver/lost_and_found.h"
 #include "node/driver/partition_mover.h"
-#include "node/reads/copy_lease_driver.h"
 
 namespace torc::cluster {
 

@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include "node/shard/unit_codec.h"
+#include "node/wire/unit_codec.h"
 
 namespace torc::cluster {
 namespace {

@@ -9,7 +9,7 @@
 #include <span>
 #include <vector>
 
-#include "node/shard_link.h"
+#include "node/shared/shard_link.h"
 
 namespace torc::cluster {
 

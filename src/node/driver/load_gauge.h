@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "node/driver/driver_context.h"
-#include "node/driver/messages.h"
+#include "node/wire/messages.h"
 
 namespace torc::cluster {
 

@@ -6,7 +6,7 @@
 
 #include "base/log.h"
 #include "base/small_file.h"
-#include "node/integrity/compared_range.h"
+#include "node/wire/compared_range.h"
 #include "resp/resp_text.h"
 #include "store/database.h"
 

@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "base/buffer.h"
-#include "node/shard/unit_codec.h"
+#include "node/wire/unit_codec.h"
 #include "persist/work_queue.h"
 #include "torc/env.h"
 

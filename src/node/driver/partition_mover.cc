@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "base/memory.h"
 #include "base/text.h"
-#include "node/driver/cluster_map.h"
+#include "node/shared/cluster_map.h"
 
 namespace torc::cluster {
 namespace {

@@ -17,9 +17,9 @@
 
 #include "cluster/node.h"
 #include "command/cluster/cluster_session.h"
-#include "node/driver/messages.h"
-#include "node/driver/proposal_tracker.h"
-#include "node/shard_link.h"
+#include "node/shared/proposal_tracker.h"
+#include "node/shared/shard_link.h"
+#include "node/wire/messages.h"
 
 namespace torc::cluster {
 

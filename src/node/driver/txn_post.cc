@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "node/driver/messages.h"
-#include "node/txn/txn_message.h"
-#include "node/txn/txn_times.h"
+#include "node/wire/messages.h"
+#include "node/wire/txn_message.h"
+#include "node/wire/txn_times.h"
 
 namespace torc::cluster {
 namespace {

@@ -157,7 +157,7 @@ int64_t CopyComparer::Compare(ComparedRange range) {
         0);
     state_->outgoing.push_back(
         {ToConsensus::Kind::kDigest, partition, Term(own.digest), range.number});
-    proposer_->ProposeWithoutChange(partition, EffectOf(range));
+    propose_(partition, EffectOf(range));
     state_->HandOver();
   }
   uint64_t led_keys = 1;

@@ -2,22 +2,27 @@
 
 // CopyComparer: anti-entropy for strong keys. The shard walks over the partitions that it leads, about
 // once in cluster-compare-interval. For each stretch of keys it takes a digest and proposes a
-// ComparedRange, so that all copies take theirs at the same index of the log; integrity/copy_watch.h
+// ComparedRange, so that all copies take theirs at the same index of the log; driver/copy_watch.h
 // compares them. Keys that nobody has used since before their last comparison get one only each hour.
 
 #include <cstdint>
+#include <functional>
 #include <optional>
+#include <span>
+#include <string>
+#include <utility>
 
-#include "node/integrity/compared_range.h"
 #include "node/shard/shard_state.h"
-#include "node/shard/unit_proposer.h"
+#include "node/wire/compared_range.h"
 
 namespace torc::cluster {
 
 class CopyComparer {
  public:
   // Both must outlive it.
-  CopyComparer(ShardState* state, UnitProposer* proposer) : state_(state), proposer_(proposer) {}
+  // As UnitProposer::ProposeWithoutChange.
+  using Propose = std::function<void(PartitionId partition, std::span<const std::string> effect)>;
+  CopyComparer(ShardState* state, Propose propose) : state_(state), propose_(std::move(propose)) {}
 
   // Between turns. Takes about half a millisecond when a stretch is due.
   void Work(MonoUs now);
@@ -36,7 +41,7 @@ class CopyComparer {
   int64_t Compare(ComparedRange range);
 
   ShardState* state_;
-  UnitProposer* proposer_;
+  Propose propose_;
   // Where the pass goes on.
   size_t partition_ = 0;
   DbIndex db_{};

@@ -4,8 +4,8 @@
 
 #include "command/stats/monitors.h"
 #include "node/driver_bug.h"
-#include "node/txn/call_keys.h"
 #include "node/txn/trial.h"
+#include "node/wire/call_keys.h"
 
 namespace torc::cluster {
 namespace {

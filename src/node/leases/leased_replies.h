@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "node/leases/key_heat.h"
-#include "node/txn/txn_link.h"
+#include "node/shard/txn_link.h"
 
 namespace torc::cluster {
 

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "base/memory.h"
-#include "node/driver/messages.h"
-#include "node/shard/unit_codec.h"
+#include "node/wire/messages.h"
+#include "node/wire/unit_codec.h"
 #include "store/tier/tier.h"
 
 namespace torc::cluster {

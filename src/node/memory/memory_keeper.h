@@ -12,12 +12,12 @@
 #include <vector>
 
 #include "cluster/raft/group_table.h"
-#include "node/driver/proposal_tracker.h"
 #include "node/memory/memory_account.h"
 #include "node/memory/node_limits.h"
 #include "node/memory/shared_eviction.h"
-#include "node/shard_link.h"
-#include "node/shared_node_state.h"
+#include "node/shared/proposal_tracker.h"
+#include "node/shared/shard_link.h"
+#include "node/shared/shared_node_state.h"
 #include "node/transfer/snapshot_receiver.h"
 #include "node/transfer/snapshot_sender.h"
 #include "persist/work_queue.h"

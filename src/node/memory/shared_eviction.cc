@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "node/available/shard_available.h"
+#include "node/shard/shard_available.h"
 
 namespace torc::cluster {
 namespace {

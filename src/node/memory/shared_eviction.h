@@ -14,7 +14,7 @@
 #include "cluster/ids.h"
 #include "command/services.h"
 #include "node/memory/node_limits.h"
-#include "node/shared_node_state.h"
+#include "node/shared/shared_node_state.h"
 #include "store/eviction.h"
 
 namespace torc::cluster {

@@ -6,7 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/cluster_version.h"
-#include "node/txn/txn_link.h"
+#include "node/shard/txn_link.h"
 
 namespace torc::cluster {
 namespace {

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "node/reads/local_reads.h"
-#include "node/txn/call_keys.h"
-#include "node/txn/txn_link.h"
+#include "node/shard/txn_link.h"
+#include "node/wire/call_keys.h"
 
 namespace torc::cluster {
 namespace {

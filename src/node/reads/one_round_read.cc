@@ -7,7 +7,8 @@
 #include "cluster/clock_rates.h"
 #include "command/pool/fill_read.h"
 #include "node/reads/local_reads.h"
-#include "node/txn/plan.h"
+#include "node/wire/call_keys.h"
+#include "resp/reply_parts.h"
 #include "resp/resp_text.h"
 
 namespace torc::cluster {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "node/txn/txn_link.h"
+#include "node/shard/txn_link.h"
 
 namespace torc::cluster {
 

@@ -5,8 +5,8 @@
 
 #include "command/key_extraction.h"
 #include "node/driver_bug.h"
-#include "node/txn/call_keys.h"
-#include "node/txn/txn_store.h"
+#include "node/wire/call_keys.h"
+#include "node/wire/record_keys.h"
 #include "types/string/string.h"
 
 namespace torc::cluster {

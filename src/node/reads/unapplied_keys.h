@@ -10,8 +10,8 @@
 
 #include "command/command_registry.h"
 #include "node/reads/key_ages.h"
-#include "node/shard/unit_codec.h"
-#include "node/shard_link.h"
+#include "node/shared/shard_link.h"
+#include "node/wire/unit_codec.h"
 #include "store/keyspace.h"
 
 namespace torc::cluster {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/bytes.h"
-#include "node/txn/txn_times.h"
+#include "node/wire/txn_times.h"
 
 namespace torc::cluster {
 

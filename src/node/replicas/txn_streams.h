@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "node/replicas/shard_outbox.h"
-#include "node/shard_link.h"
+#include "node/shared/shard_link.h"
 
 namespace torc::cluster {
 

@@ -9,9 +9,9 @@
 #include "base/text.h"
 #include "base/user_data.h"
 #include "command/tier/readiness.h"
-#include "node/transfer/partition_state.h"
-#include "node/txn/call_keys.h"
-#include "node/txn/txn_store.h"
+#include "node/wire/call_keys.h"
+#include "node/wire/partition_state.h"
+#include "node/wire/record_keys.h"
 #include "store/request_block.h"
 #include "store/tier/keyspace_tier.h"
 

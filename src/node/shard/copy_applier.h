@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "node/integrity/compared_range.h"
 #include "node/shard/shard_state.h"
+#include "node/wire/compared_range.h"
 #include "resp/request_batch.h"
 
 namespace torc::cluster {

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "command/session.h"
-#include "node/shard_link.h"
+#include "node/shared/shard_link.h"
 
 namespace torc::cluster {
 

@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
-#include "node/memory/write_window.h"
-#include "node/shard_link.h"
+#include "node/shared/shard_link.h"
+#include "node/shared/write_window.h"
 #include "store/keyspace.h"
 #include "store/memory_budget.h"
 

@@ -5,7 +5,7 @@
 #include "base/progress.h"
 #include "command/services.h"
 #include "features/scripting/scripting.h"
-#include "node/driver/boot_clock.h"
+#include "node/shared/boot_clock.h"
 #include "persist/cold_import.h"
 #include "persist/rdb_file.h"
 #include "persist/rdb_loader.h"

@@ -3,7 +3,7 @@
 #include <map>
 #include <utility>
 
-#include "node/txn/txn_link.h"
+#include "node/shard/txn_link.h"
 #include "store/tier/keyspace_tier.h"
 
 namespace torc::cluster {

@@ -5,7 +5,7 @@
 #include <cstdint>
 
 #include "node/shard/shard_state.h"
-#include "node/txn/txn_message.h"
+#include "node/wire/txn_message.h"
 
 namespace torc::cluster {
 

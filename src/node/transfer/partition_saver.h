@@ -13,7 +13,7 @@
 #include <span>
 #include <vector>
 
-#include "node/shard_link.h"
+#include "node/shared/shard_link.h"
 #include "store/keyspace.h"
 
 namespace torc::cluster {

@@ -11,8 +11,8 @@
 #include <string_view>
 
 #include "cluster/raft/group_table.h"
-#include "node/transfer/partition_state.h"
 #include "node/transfer/snapshot_transfer.h"
+#include "node/wire/partition_state.h"
 #include "persist/work_queue.h"
 #include "wal/write_ahead_log.h"
 

@@ -27,8 +27,8 @@
 #include <string_view>
 
 #include "cluster/raft/group_table.h"
-#include "node/driver/proposal_tracker.h"
-#include "node/shard_link.h"
+#include "node/shared/proposal_tracker.h"
+#include "node/shared/shard_link.h"
 
 namespace torc::cluster {
 

@@ -4,7 +4,7 @@
 #include <set>
 
 #include "node/driver_bug.h"
-#include "node/txn/txn_times.h"
+#include "node/wire/txn_times.h"
 
 namespace torc::cluster {
 

@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "node/txn/txn_link.h"
+#include "node/shard/txn_link.h"
 
 namespace torc::cluster {
 

@@ -11,9 +11,9 @@
 #include <utility>
 #include <vector>
 
+#include "node/shard/txn_link.h"
 #include "node/txn/key_interests.h"
 #include "node/txn/trial.h"
-#include "node/txn/txn_link.h"
 #include "node/txn/txn_store.h"
 
 namespace torc::cluster {

@@ -7,7 +7,7 @@
 #include "base/cluster_version.h"
 #include "node/driver_bug.h"
 #include "node/txn/participant.h"
-#include "node/txn/txn_times.h"
+#include "node/wire/txn_times.h"
 
 namespace torc::cluster {
 

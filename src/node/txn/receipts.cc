@@ -6,7 +6,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "node/driver_bug.h"
-#include "node/txn/txn_times.h"
+#include "node/wire/txn_times.h"
 
 namespace torc::cluster {
 namespace {

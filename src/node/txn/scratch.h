@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "node/shard/shard_state.h"
-#include "node/txn/call_keys.h"
+#include "node/wire/call_keys.h"
 
 namespace torc::cluster {
 

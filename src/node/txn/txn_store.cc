@@ -6,11 +6,10 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "node/txn/trial.h"
+#include "node/wire/record_keys.h"
 
 namespace torc::cluster {
 namespace {
-
-constexpr size_t kTxnNameBytes = 2 * sizeof(uint64_t);
 
 std::string RecordName(TxnId id) {
   std::string name;
@@ -24,22 +23,7 @@ std::string NameOfReads(TxnId id) {
   return RecordName(id) + 'r';
 }
 
-std::string_view NameInKey(std::string_view key) {
-  return key.substr(key.find('}') + 1);
-}
-
 }  // namespace
-
-std::optional<TxnRecord> RecordWrittenBy(Argv effect) {
-  const bool writes =
-      effect.size() == 3 && effect[0] == "SET" && NameInKey(effect[1]).size() == kTxnNameBytes;
-  return writes ? DecodeTxnRecord(effect[2]) : std::nullopt;
-}
-
-std::string_view InterestsHandedBy(Argv effect) {
-  const bool hands = effect.size() == 3 && effect[0] == "SET" && NameInKey(effect[1]).empty();
-  return hands ? effect[2] : std::string_view();
-}
 
 const std::string& TxnStore::TagOf(PartitionId partition) {
   tags_.resize(state_->groups.size());

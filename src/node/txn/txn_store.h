@@ -46,9 +46,4 @@ class TxnStore {
   std::string key_;
 };
 
-// The record that an effect in kSystemDb writes, if it does.
-std::optional<TxnRecord> RecordWrittenBy(Argv effect);
-// What LogHandedInterests has put into this effect in kSystemDb; empty for any other.
-std::string_view InterestsHandedBy(Argv effect);
-
 }  // namespace torc::cluster

@@ -1,5 +1,5 @@
 // FT.CURSOR. In a cluster the client's node checks the call, and asks the others if the cursor is not
-// its own (node/txn/search_plans.cc).
+// its own (node/coordinator/search_plans.cc).
 
 #include <optional>
 #include <string>

@@ -1,7 +1,7 @@
 #pragma once
 
 // A command over the indexes of several nodes, as rounds. In each round one request is answered for
-// every partition exactly once, by whichever nodes lead them (node/txn/search_plans.cc); the answers
+// every partition exactly once, by whichever nodes lead them (node/coordinator/search_plans.cc); the answers
 // make the next request, or the reply. Both are jobs (run/query_job.h): each call here works for a
 // slice, and is repeated until the work is done.
 

@@ -10,8 +10,8 @@
 
 #include "available/few_nodes.h"
 #include "available/item_codec.h"
-#include "node/txn/call_keys.h"
-#include "node/txn/plan.h"
+#include "node/coordinator/plan.h"
+#include "node/wire/call_keys.h"
 #include "support/fake_clock.h"
 #include "support/random_call.h"
 #include "support/test_shard.h"

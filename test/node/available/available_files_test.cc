@@ -62,7 +62,7 @@ struct LoneStart final : RecoverySink {
   TestShard shard{{}, &clock};
   ShardPort port;
   InlineWorkQueue queue;
-  AvailableNode node{"shop", *shard.shard().services().process};
+  AvailableNode node{"shop", *shard.shard().services().process, nullptr};
   AvailableFiles files{&node};
   WriteAheadLog log;
   Status status;

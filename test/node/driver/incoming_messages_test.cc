@@ -6,7 +6,7 @@
 #include <memory>
 #include <string>
 
-#include "node/shard/unit_codec.h"
+#include "node/wire/unit_codec.h"
 
 namespace torc::cluster {
 namespace {

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "base/key_slot.h"
-#include "node/driver/messages.h"
+#include "node/wire/messages.h"
 
 namespace torc::cluster {
 namespace {

@@ -1,6 +1,6 @@
 #include "sim/driver/bulk_writer.h"
 
-#include "node/shard/unit_codec.h"
+#include "node/wire/unit_codec.h"
 #include "sim/driver/client_call.h"
 
 namespace torc::cluster::sim {

@@ -6,7 +6,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "cluster/raft/generation.h"
-#include "node/shard/unit_codec.h"
+#include "node/wire/unit_codec.h"
 #include "sim/driver/cluster_truth.h"
 #include "sim/driver/driver_process.h"
 

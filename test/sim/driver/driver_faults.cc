@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "node/txn/txn_times.h"
+#include "node/wire/txn_times.h"
 #include "sim/driver/cluster_truth.h"
 
 namespace torc::cluster::sim {

@@ -12,8 +12,8 @@
 
 #include "loop/all_clients.h"
 #include "loop/shard_loop.h"
-#include "node/driver/consensus.h"
-#include "node/shard/shard_groups.h"
+#include "node/consensus/consensus.h"
+#include "node/groups/shard_groups.h"
 #include "sim/driver/sim_host.h"
 #include "sim/driver/sim_socket.h"
 #include "sim/driver/sim_tier.h"
@@ -92,7 +92,7 @@ class DriverProcess {
   std::vector<std::unique_ptr<Shard>> other_shards_;
   SharedNodeState shared_state_;
   LinkProof link_proof_{"", "torc", &host_};
-  AvailableNode available_{"torc", *first_shard_.shard().services().process};
+  AvailableNode available_{"torc", *first_shard_.shard().services().process, RunAvailableForm};
   SnapshotSettings snapshot_settings_;
   InlineWorkQueue snapshot_queue_;
   Snapshots snapshots_;

@@ -3,7 +3,7 @@
 #include <array>
 #include <optional>
 
-#include "node/txn/txn_times.h"
+#include "node/wire/txn_times.h"
 #include "sim/driver/available_clients.h"
 #include "sim/driver/bulk_writer.h"
 #include "sim/driver/cluster_truth.h"

@@ -5,7 +5,7 @@
 
 #include <cstdint>
 
-#include "node/txn/txn_message.h"
+#include "node/wire/txn_message.h"
 #include "sim/driver/simulation.h"
 
 namespace torc::cluster::sim {

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "node/shard/unit_codec.h"
+#include "node/wire/unit_codec.h"
 #include "sim/driver/client_call.h"
 #include "sim/driver/cluster_truth.h"
 #include "sim/driver/quiet.h"

@@ -9,8 +9,8 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "net/event_loop.h"
-#include "node/driver/messages.h"
 #include "node/replicas/txn_streams.h"
+#include "node/wire/messages.h"
 #include "sim/driver/driver_process.h"
 
 namespace torc::cluster::sim {

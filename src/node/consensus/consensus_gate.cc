@@ -1,0 +1,54 @@
+// Consensus: which frames come from nodes of this cluster (cluster_gate.h).
+
+#include <algorithm>
+
+#include "base/log.h"
+#include "cluster/topology/former_versions.h"
+#include "cluster/topology/version_record.h"
+#include "node/consensus/consensus.h"
+
+namespace torc::cluster {
+
+ClusterGate::Own Consensus::OwnCluster() const {
+  return {context_.node->bootstrap().cluster_id, &context_.node->topology(), context_.Mono()};
+}
+
+void Consensus::OnFrame(NodeId from, const NodeAddress& source, FrameKind kind,
+                        std::string_view payload) {
+  if (gate_.Admits(from, context_.bus->PeerClusterId(from), source, kind, payload, OwnCluster())) {
+    return OnAdmitted(from, source, kind, payload);
+  }
+  drivers_.HoldAll();  // so that the next turn looks at the gate
+}
+
+void Consensus::LookAtGate() {
+  const ClusterGate::Own own = OwnCluster();
+  if (!gate_.busy(own)) return;
+  const ClusterGate::Output output =
+      gate_.Look(own, [this](NodeId peer) { return context_.bus->PeerClusterId(peer); });
+  for (const NodeFrame& frame : output.sends) {
+    context_.bus->Send(frame.to, frame.address, frame.kind, frame.payload);
+  }
+  for (const ClusterGate::Frame& frame : output.admitted) {
+    OnAdmitted(frame.from, frame.source, frame.kind, frame.payload);
+  }
+  for (const std::string& complaint : output.complaints) {
+    Log(LogLevel::kWarning, "Cluster: %s", complaint.c_str());
+  }
+}
+
+void Consensus::PublishClusterId() {
+  const uint64_t cluster_id = context_.node->bootstrap().cluster_id;
+  const auto tells_id = [this](const NodeView& view) {
+    const bool is_peer = view.id != context_.node->id() && view.status.has_value() &&
+                         view.state < MemberState::kDead;
+    return !is_peer || context_.bus->PeerClusterId(view.id).has_value();
+  };
+  context_.bus->SetClusterId(cluster_id);
+  context_.bus->SetVersionMin(FrameVersionOf(RecordedVersion(context_.node->topology())));
+  context_.link_proof->SetCluster(
+      cluster_id,
+      context_.node->founded() && std::ranges::all_of(context_.node->Nodes(), tells_id));
+}
+
+}  // namespace torc::cluster

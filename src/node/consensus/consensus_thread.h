@@ -1,0 +1,62 @@
+#pragma once
+
+// ConsensusThread: runs Consensus on a thread of its own, with the machine's clocks, TCP, and threads
+// for the disk. So however long a command runs on a shard, heartbeats go on.
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <thread>
+
+#include "net/event_loop.h"
+#include "net/timer.h"
+#include "node/consensus/consensus.h"
+#include "node/driver/driver_host.h"
+
+namespace torc::cluster {
+
+class ConsensusThread final : private DriverHost {
+ public:
+  // `parts.host` is set here. `fail` ends the process with an error, from any thread.
+  ConsensusThread(ConsensusParts parts, std::function<void()> fail);
+  ~ConsensusThread() { Stop(); }
+  ConsensusThread(const ConsensusThread&) = delete;
+  ConsensusThread& operator=(const ConsensusThread&) = delete;
+
+  // These forward to Consensus. Start also starts the thread, and Stop joins it.
+  Status Recover(const LogRestorer::LoadBase& load, const LogRestorer::Restore& restore);
+  Status Start(const std::function<void(const SharedChange&)>& follow);
+  void Leave(std::function<void()> left) { consensus_.Leave(std::move(left)); }
+  void Stop();
+  // The certificate was changed: the bus's new connections use another context. Thread-safe.
+  void SetTls(const TlsContext* tls);
+  // Thread-safe.
+  void Wake() override { loop_->Wake(); }
+
+ private:
+  // --- DriverHost
+  MonoUs Mono() override;
+  UnixMs Wall() override;
+  std::string BootId() override;
+  std::unique_ptr<WorkQueue> NewQueue(bool is_awaited) override;
+  StatusOr<std::unique_ptr<NodeFolder>> OpenFolder(Disk* disk, const std::string& path) override;
+  StatusOr<TopologyState> CheckBeforeJoining(const PreJoinQuery& query) override;
+  StatusOr<std::unique_ptr<Transport>> Listen(const BusOptions& options,
+                                              const FrameIdentity& identity,
+                                              BusHandler* handler) override;
+  StatusOr<std::unique_ptr<ShardStreams>> OpenStreams(const ShardStreamsParts& parts) override;
+  void Fail() override;
+
+  void Main();
+  void ArmTimer(MonoUs at);
+
+  std::function<void()> fail_;
+  std::unique_ptr<EventLoop> loop_;
+  Consensus consensus_;
+  Bus* bus_ = nullptr;  // consensus_ owns it
+  std::unique_ptr<Timer> tick_;
+  MonoUs armed_for_{INT64_MAX};
+  std::thread thread_;  // last: it uses the others
+};
+
+}  // namespace torc::cluster

@@ -1,0 +1,76 @@
+#include "node/coordinator/command_table.h"
+
+#include <algorithm>
+
+#include "base/text.h"
+#include "features/keys/match_deletion.h"
+#include "node/coordinator/blocking_call.h"
+#include "node/coordinator/search_plans.h"
+#include "resp/errors.h"
+#include "types/search/search_rounds.h"
+
+namespace torc::cluster {
+namespace {
+
+constexpr std::string_view kOfOneNode =
+    "ERR This command would see only one node's part of the data: use torc-admin, or the port of "
+    "each node";
+constexpr std::string_view kNotOnThisPort = "ERR This command is not supported on standalone-port";
+
+std::string_view RefusalOnStandalonePort(const Command& command) {
+  const std::string_view name = command.own_name();
+  if (name == "cluster") return errors::kClusterDisabled;
+  if (name == "sync" || name == "psync" || name == "changes") return kOfOneNode;
+  return name == "himport" ? kNotOnThisPort : std::string_view();
+}
+
+CommandTable::Row RowOf(const Command& command) {
+  const std::string& name = command.full_name;
+  if (const auto refusal = RefusalOnStandalonePort(command); !refusal.empty()) {
+    return {.way = Way::kRefused, .refusal = refusal};
+  }
+  if (RunsScript(command)) return {.way = Way::kScript};
+  if (IsMatchDeletion(command)) return {.way = Way::kDatabase};
+  if (const Plan plan = DatabasePlanOf(command)) return {Way::kDatabase, plan};
+  if (const Plan plan = NodePlanOf(command)) return {Way::kNodes, plan};
+  if (UsesCursor(command)) return {Way::kNodes, PlanCursor};
+  if (command.spec.keys[0].begin == KeySpec::Begin::kNone || command.SpeaksByPushes()) return {};
+  if (name == "ft.del") return {Way::kKeys, PlanDeleteDocument};
+  if (name == "watch") return {Way::kPlanned, PlanWatch};
+  if (name == "migrate") {
+    return {Way::kKeys, PlanMigrate,
+            "ERR On standalone-port this command cannot be part of a transaction"};
+  }
+  if (command.spec.group == torc::Group::kCluster) {
+    return {.way = Way::kKeys,
+            .refusal =
+                "ERR On standalone-port this command takes keys of one slot, and cannot be "
+                "part of a transaction"};
+  }
+  // The link to another node would not know of the 16 databases.
+  const bool is_planned = command.Has(kBlocking) || name == "move" || name == "copy";
+  return {is_planned ? Way::kPlanned : Way::kKeys, KeyPlanOf(command)};
+}
+
+}  // namespace
+
+CommandTable::CommandTable(const CommandRegistry& commands) : rows_(commands.size()) {
+  for (const Command& command : commands.all()) rows_[command.index] = RowOf(command);
+}
+
+CommandTable::Row CommandTable::Of(const Command& command, Argv argv) const {
+  Row row = rows_[command.index];
+  if (command.has_one_key) return row;
+  if (RunsInRounds(command, argv)) return {Way::kDatabase, PlanSearch};
+  if (row.way == Way::kKeys && ReadsByPattern(command, argv)) row.way = Way::kPlanned;
+  if (command.Has(kBlocking) && row.way == Way::kPlanned && !BlockingCallOf(command, argv)) {
+    row.way = Way::kKeys;
+  }
+  if (command.full_name == "client|tracking" && !EqualsIgnoreCase(argv[2], "ON")) return {};
+  if (command.full_name == "config|set" && !SetsSharedConfig(argv)) return {};
+  const auto is_slots = [](std::string_view word) { return EqualsIgnoreCase(word, "SLOTS"); };
+  if (command.full_name == "hotkeys|start" && std::ranges::any_of(argv, is_slots)) return {};
+  return row;
+}
+
+}  // namespace torc::cluster

@@ -1,0 +1,318 @@
+// Plans for commands over a whole database: each partition is asked once, at its leader.
+//
+// A SCAN cursor is a partition and a position in the order of its keys' hashes, as on a single server
+// with several threads. All nodes have one hash seed, so it is good at any node and after any move.
+
+#include <algorithm>
+
+#include "base/cluster_version.h"
+#include "base/key_slot.h"
+#include "base/text.h"
+#include "command/scan_args.h"
+#include "node/coordinator/plan.h"
+#include "resp/errors.h"
+#include "store/tier/keyspace_tier.h"
+
+namespace torc::cluster {
+namespace {
+
+constexpr uint64_t kAllKeys = INT64_MAX;
+
+uint64_t NumberOf(const std::string& text) {
+  return ParseUint64(text).value_or(0);
+}
+
+KeyList ListOf(const std::string& answer) {
+  return DecodeKeyList(answer).value_or(KeyList());
+}
+
+void AskForCounts(Stage& stage, size_t first, size_t end) {
+  for (size_t partition = first; partition < end; ++partition) {
+    stage.OnPartition(Step::Op::kCount, partition, {});
+  }
+}
+
+uint64_t SumOfCounts(Stage& stage) {
+  uint64_t sum = 0;
+  for (const std::string& count : stage.answers()) sum += NumberOf(count);
+  return sum;
+}
+
+void AskForKeys(Stage& stage, size_t partition, uint64_t position, uint64_t count,
+                const ScanOptions& options) {
+  Words args = {std::to_string(position), std::to_string(count), std::string(options.pattern)};
+  if (options.type) args.emplace_back(*options.type);
+  stage.OnPartition(Step::Op::kList, partition, std::move(args));
+}
+
+void WriteKeys(ReplyWriter& reply, std::span<const std::string> keys) {
+  reply.Array(keys.size());
+  for (const std::string& key : keys) reply.Bulk(key);
+}
+
+void PlanDbsize(Stage& stage) {
+  if (stage.number() == 0) {
+    AskForCounts(stage, 0, stage.partition_count());
+    return stage.IsLast();
+  }
+  stage.ReplyInteger(static_cast<int64_t>(SumOfCounts(stage)));
+}
+
+// With a disk tier the keys are counted first.
+void PlanKeys(Stage& stage) {
+  const KeyspaceTier* const tier = stage.state().parts.shard->keyspace().tier();
+  if (tier != nullptr && stage.number() == 0)
+    return AskForCounts(stage, 0, stage.partition_count());
+  if (stage.number() == (tier == nullptr ? 0 : 1)) {
+    const std::string refusal =
+        tier == nullptr ? "" : tier->shared().RefusalToList(SumOfCounts(stage));
+    if (!refusal.empty()) return stage.Reply(EncodedError(refusal));
+    for (size_t partition = 0; partition < stage.partition_count(); ++partition) {
+      AskForKeys(stage, partition, 0, kAllKeys, {.pattern = stage.argv()[1], .type = {}});
+    }
+    return stage.IsLast();
+  }
+  Words keys;
+  for (const std::string& answer : stage.answers()) {
+    std::ranges::move(ListOf(answer).keys, std::back_inserter(keys));
+  }
+  stage.ReplyBy([&](ReplyWriter& reply) { WriteKeys(reply, keys); });
+}
+
+// Before any lock is taken, all nodes remove the available keys that they have, some slots at a time.
+// False when that is done.
+bool FlushesAvailable(Stage& stage) {
+  if (!stage.has_available_keys()) return false;
+  if (!stage.state().cluster_map.Has(kFeatureVnodes)) {
+    stage.Reply(EncodedError("ERR Available keys can be flushed once all nodes run this release"));
+    return true;
+  }
+  if (stage.PassesOnError()) return true;
+  int64_t slot = stage.answers().empty() ? 0 : kSlotCount;
+  for (const std::string& next : stage.answers()) slot = std::min(slot, IntegerOf(next));
+  if (slot == kSlotCount) return false;
+  // A suspected node that ran it after the reply would remove later writes.
+  stage.OnNodes(Stage::Nodes::kAllButFailed, Step::Op::kAvailable,
+                {stage.name(), std::to_string(slot)});
+  stage.NoteProgress();
+  --stage.call().stage;
+  return true;
+}
+
+// FLUSHDB, FLUSHALL and SWAPDB.
+void PlanFlush(Stage& stage) {
+  if (stage.call().is_last_stage) return stage.Reply(std::move(stage.call().memory[0]));
+  stage.call().memory = {stage.ReplyWithoutKeys()};
+  if (IsError(stage.call().memory[0])) return stage.Reply(stage.call().memory[0]);
+  if (FlushesAvailable(stage)) return;
+  Words args = {Uppercase(stage.name())};
+  if (!IsFlush(args[0])) args.insert(args.end(), {stage.call().args[1], stage.call().args[2]});
+  for (size_t partition = 0; partition < stage.partition_count(); ++partition) {
+    stage.OnPartition(Step::Op::kFlush, partition, args);
+  }
+  if (IsFlush(args[0]))
+    stage.call().drop = args[0] == "FLUSHDB" ? Call::Drop::kOfDatabase : Call::Drop::kAll;
+  stage.IsLast();
+}
+
+// A partition in proportion to its keys, then one of a stretch of them. The memory has the counts.
+void PlanRandomKey(Stage& stage) {
+  constexpr int kTriesMax = 16;
+  constexpr uint64_t kStretchKeys = 64;
+  Words& counts = stage.call().memory;
+  if (stage.number() == 0) return AskForCounts(stage, 0, stage.partition_count());
+  if (stage.number() == 1) {
+    counts = std::move(stage.answers());
+  } else if (const Words keys = ListOf(stage.answers()[0]).keys; !keys.empty()) {
+    const std::string& key = keys[stage.rng().Below(keys.size())];
+    return stage.ReplyBy([&](ReplyWriter& reply) { reply.Bulk(key); });
+  }
+  uint64_t total = 0;
+  for (const std::string& count : counts) total += NumberOf(count);
+  if (total == 0 || stage.number() > kTriesMax) {
+    return stage.ReplyBy([](ReplyWriter& reply) { reply.Null(); });
+  }
+  size_t partition = 0;
+  for (uint64_t at = stage.rng().Below(total); at >= NumberOf(counts[partition]); ++partition) {
+    at -= NumberOf(counts[partition]);
+  }
+  const bool is_small = NumberOf(counts[partition]) <= kStretchKeys;
+  const uint64_t position = is_small ? 0 : stage.rng().Below(uint64_t{1} << kTablePositionBits);
+  AskForKeys(stage, partition, position, kStretchKeys, {});
+  // If all of its keys have expired, the next try takes another.
+  if (is_small) counts[partition] = "0";
+}
+
+void ReplyPage(Stage& stage, uint64_t partition, uint64_t position,
+               std::span<const std::string> keys) {
+  const bool is_over = partition >= stage.partition_count();
+  stage.ReplyBy([&](ReplyWriter& reply) {
+    reply.Array(2);
+    reply.Bulk(std::to_string(is_over ? 0 : partition << kTablePositionBits | position));
+    WriteKeys(reply, keys);
+  });
+}
+
+// Even stages ask for keys, odd ones for the sizes of the partitions that follow, so that a call passes
+// over empty ones as on a single server. The memory has the state and then the keys so far.
+class ScanWalk {
+ public:
+  ScanWalk(Stage* stage, const ScanOptions& options) : stage_(stage), options_(options) {
+    Words& memory = stage->call().memory;
+    if (memory.empty()) memory.resize(kStateWords);
+    partition_ = NumberOf(memory[0]);
+    seen_ = NumberOf(memory[1]);
+  }
+  ~ScanWalk() {
+    stage_->call().memory[0] = std::to_string(partition_);
+    stage_->call().memory[1] = std::to_string(seen_);
+  }
+  ScanWalk(const ScanWalk&) = delete;
+  ScanWalk& operator=(const ScanWalk&) = delete;
+
+  void Begin(uint64_t cursor) {
+    partition_ = cursor >> kTablePositionBits;
+    if (partition_ >= stage_->partition_count()) return End(0);
+    AskForKeys(*stage_, partition_, cursor & ((uint64_t{1} << kTablePositionBits) - 1), wanted(),
+               options_);
+  }
+  // `partition_` is the last that was asked.
+  void TakeKeys() {
+    KeyList list;
+    for (const std::string& answer : stage_->answers()) {
+      list = ListOf(answer);
+      seen_ += list.seen;
+      std::ranges::move(list.keys, std::back_inserter(stage_->call().memory));
+    }
+    if (list.next != 0) return End(list.next);
+    ++partition_;
+    GoOn();
+  }
+  // `partition_` is the first that was asked.
+  void TakeCounts() {
+    const std::vector<std::string>& counts = stage_->answers();
+    uint64_t left = wanted() - seen_;
+    std::optional<uint64_t> last;
+    for (size_t i = 0; i < counts.size() && left > 0; ++i) {
+      const uint64_t count = NumberOf(counts[i]);
+      if (count == 0) continue;
+      last = partition_ + i;
+      // Only the last may end in its middle, even if keys have come meanwhile.
+      AskForKeys(*stage_, *last, 0, count > left ? left : kAllKeys, options_);
+      left -= std::min(left, count);
+    }
+    if (last.has_value()) {
+      partition_ = left == 0 ? *last : partition_ + counts.size() - 1;
+      return;
+    }
+    partition_ += counts.size();
+    ++stage_->call().stage;
+    GoOn();
+  }
+
+ private:
+  static constexpr size_t kStateWords = 2;
+  static constexpr size_t kFirstWindow = 16;
+
+  uint64_t wanted() const { return static_cast<uint64_t>(options_.count); }
+  void GoOn() {
+    const size_t partition_count = stage_->partition_count();
+    if (seen_ >= wanted() || partition_ >= partition_count) return End(0);
+    const size_t window = kFirstWindow << std::min(stage_->number() - 1, kSlotBits);
+    AskForCounts(*stage_, partition_, std::min(partition_count, partition_ + window));
+  }
+  void End(uint64_t position) {
+    ReplyPage(*stage_, partition_, position, std::span(stage_->call().memory).subspan(kStateWords));
+  }
+
+  Stage* stage_;
+  ScanOptions options_;
+  uint64_t partition_;
+  uint64_t seen_;
+};
+
+// A SCAN whose COUNT, which is only a hint, counts the keys that match: one with a filter, or of a script
+// that has scanned before. Such a script is likely to go on to the end, and runs again for each page
+// (script_driver.h). So its count doubles with each page, and it looks at any number of keys.
+class LongScan final : public PlanState {
+ public:
+  // Together with kStretchMax it stays below the 8,000 values that Lua's unpack takes.
+  static constexpr uint64_t kGoalMax = 2000;
+
+  LongScan(uint64_t cursor, uint64_t count, size_t repeat_count)
+      : partition_(cursor >> kTablePositionBits),
+        position_(cursor & ((uint64_t{1} << kTablePositionBits) - 1)),
+        goal_(std::min(std::min(count, kGoalMax) << std::min<size_t>(repeat_count, 10), kGoalMax)),
+        stretch_(goal_),
+        unseen_(repeat_count == 0 ? kSeenGoal : kAllKeys) {}
+
+  void GoOn(Stage& stage, const ScanOptions& options) {
+    const size_t before = keys_.size();
+    uint64_t seen = 0;
+    for (const std::string& answer : stage.answers()) {
+      KeyList list = ListOf(answer);
+      seen += list.seen;
+      std::ranges::move(list.keys, std::back_inserter(keys_));
+      position_ = list.next;
+      if (position_ == 0) ++partition_;
+      if (position_ != 0 || keys_.size() >= kGoalMax) break;
+    }
+    unseen_ -= std::min(unseen_, seen);
+    if (keys_.size() >= goal_ || unseen_ == 0 || partition_ >= stage.partition_count())
+      return ReplyPage(stage, partition_, position_, keys_);
+    const size_t asked = stage.answers().size();
+    const size_t width = position_ != 0 || asked == 0 ? 1 : seen < kRoundKeys ? 2 * asked : asked;
+    if (seen > 0) {
+      // As many as should have the keys that are missing, by the share that has matched.
+      const uint64_t expected =
+          (goal_ - keys_.size()) * seen / std::max<size_t>(keys_.size() - before, 1);
+      stretch_ = std::min(std::max(2 * stretch_, expected), kStretchMax);
+    }
+    for (size_t i = 0; i < width && partition_ + i < stage.partition_count(); ++i)
+      AskForKeys(stage, partition_ + i, position_, stretch_, options);
+    stage.NoteProgress();
+  }
+
+ private:
+  static constexpr uint64_t kStretchMax = 4000;
+  // More partitions are asked at once until a round looks at so many keys.
+  static constexpr uint64_t kRoundKeys = 8000;
+  static constexpr uint64_t kSeenGoal = 2 * kRoundKeys;
+
+  uint64_t partition_;
+  uint64_t position_;
+  uint64_t goal_;
+  uint64_t stretch_;  // keys that one partition looks at in a round
+  uint64_t unseen_;   // keys that the call may still look at
+  Words keys_;
+};
+
+void PlanScan(Stage& stage) {
+  ArgCursor args(stage.argv(), 1);
+  const std::optional<uint64_t> cursor = ParseScanCursor(args.Next());
+  const ScanOptions options = ParseScanOptions(args, ScanKind::kKeys);
+  if (!cursor || !args.ok() || !args.AtEnd()) return stage.Reply(stage.ReplyWithoutKeys());
+  Call& call = stage.call();
+  const auto count = static_cast<uint64_t>(options.count);
+  const size_t repeat_count = *cursor == 0 ? 0 : call.repeat_count;
+  if (repeat_count > 0 || (options.filters() && count <= LongScan::kGoalMax)) {
+    if (stage.number() == 0) call.state = std::make_unique<LongScan>(*cursor, count, repeat_count);
+    return static_cast<LongScan&>(*call.state).GoOn(stage, options);
+  }
+  ScanWalk walk(&stage, options);
+  if (stage.number() == 0) return walk.Begin(*cursor);
+  stage.number() % 2 == 1 ? walk.TakeKeys() : walk.TakeCounts();
+}
+
+}  // namespace
+
+Plan DatabasePlanOf(const Command& command) {
+  const std::string& name = command.full_name;
+  if (name == "dbsize") return PlanDbsize;
+  if (name == "keys") return PlanKeys;
+  if (name == "scan") return PlanScan;
+  if (name == "randomkey") return PlanRandomKey;
+  return IsFlush(name) || name == "swapdb" ? PlanFlush : nullptr;
+}
+
+}  // namespace torc::cluster

@@ -1,0 +1,197 @@
+#include "node/coordinator/node_calls.h"
+
+#include <algorithm>
+#include <map>
+
+#include "base/hash.h"
+#include "base/text.h"
+#include "command/cluster/available_keys.h"
+#include "command/index_control.h"
+#include "command/stats/process_totals.h"
+#include "node/coordinator/plan.h"
+#include "node/shard/remote_listeners.h"
+#include "node/txn/search_answers.h"
+
+namespace torc::cluster {
+namespace {
+
+// A reply has only the seconds of its entries, so their microseconds follow it, as one string.
+void AddSlowlogTimes(const Services& services, Session* proxy) {
+  const size_t count = ElementsOf(proxy->replies.bytes().view()).size();
+  const auto& entries = GatheredLog(services, &Services::slowlog).entries();
+  std::string times;
+  for (size_t i = 0; i < std::min(count, entries.size()); ++i)
+    times += std::to_string(entries[i].unix_time_us) + " ";
+  if (count > 0) ReplyWriter(&proxy->replies.bytes(), proxy->protocol).Bulk(times);
+}
+
+std::string RunNodeCommand(const ShardState& state, const Step& step) {
+  const Services& services = state.parts.shard->services();
+  const std::vector<std::string_view> argv = ViewsOf(step.args);
+  const Command* const command = CommandOf(*state.parts.commands, argv);
+  const auto is_allowed = [&] {
+    if (step.op == Step::Op::kDigest)
+      return command->full_name == "acl|getuser" || command->full_name == "function|dump" ||
+             command->full_name == "pool|list";
+    return command->full_name == "pool|tally" ||
+           (NodePlanOf(*command) != nullptr && !ListensToNodes(*command));
+  };
+  if (command == nullptr || !is_allowed()) return std::string(kNotRunForNodes);
+  // It stands in for the client, whose rights were checked where it is connected.
+  Session proxy;
+  proxy.id = ClientId(step.client);
+  proxy.db = step.db;
+  proxy.authenticated = true;
+  proxy.standalone = true;
+  // But which keys an index covers is known only to the handler, which runs on the client's node.
+  if (command->spec.group == torc::Group::kSearch && services.clients != nullptr) {
+    const Session* const client = services.clients->SessionOf(proxy.id);
+    if (client == nullptr) return "-ERR the client has gone\r\n";
+    proxy.user = client->user;
+  }
+  state.parts.shard->BeginBatch();
+  RunHandler(services, proxy, *command, argv, state.parts.shard->now());
+  if (command->full_name == "slowlog|get") AddSlowlogTimes(services, &proxy);
+  // A report does not say how many keys were asked for.
+  if (command->full_name == "hotkeys|get" && services.stats->hot_keys != nullptr) {
+    const auto count = static_cast<int64_t>(services.stats->hot_keys->settings().count);
+    ReplyWriter(&proxy.replies.bytes(), proxy.protocol).Integer(count);
+  }
+  if (proxy.close_after_reply && services.clients != nullptr) {
+    if (Session* const client = services.clients->SessionOf(proxy.id))
+      client->close_after_reply = true;
+  }
+  return std::string(proxy.replies.bytes().view());
+}
+
+size_t PublishOrCount(const Services& services, const Step& step) {
+  if (step.args.size() != 3) return 0;
+  const ChannelKind kind = EqualsIgnoreCase(step.args[0], "SPUBLISH") ? ChannelKind::kShardChannel
+                                                                      : ChannelKind::kChannel;
+  if (step.op == Step::Op::kPublish)
+    return PublishToAll(services, kind, step.args[1], step.args[2]);
+  size_t count = 0;
+  for (const Services* shard : services.process->shards) {
+    count += shard->pubsub->ReceiverCount(kind, step.args[1]);
+  }
+  return count;
+}
+
+std::string PatternsOf(const Services& services) {
+  const std::vector<std::string_view> patterns = AllChannels(services, ChannelKind::kPattern);
+  Buffer bytes;
+  ReplyWriter writer(&bytes, 2);
+  writer.Array(patterns.size());
+  for (const std::string_view pattern : patterns) writer.Bulk(pattern);
+  return std::string(bytes.view());
+}
+
+NodeFigures FiguresOf(const ShardState& state) {
+  NodeFigures figures;
+  if (const ServerControl* const server = state.parts.shard->services().process->server) {
+    figures.blocked_clients = server->BlockedClientCount();
+  }
+  for (const ShardState* shard : state.shards) {
+    figures.partitions_led += static_cast<uint64_t>(std::ranges::count_if(
+        shard->groups, [](const LocalGroup& group) { return group.leading.load(); }));
+    figures.blocked_clients += shard->blocked_standalone_count;
+    Keyspace& keyspace = shard->parts.shard->keyspace();
+    for (const DbIndex db : keyspace.NonEmptyDatabases()) {
+      const int64_t ttl_ms = keyspace.sampler().AverageTtlMs(db, state.parts.shard->now());
+      figures.databases.push_back({db, keyspace.KeyCount(db), keyspace.usage().ExpiryCount(db),
+                                   static_cast<uint64_t>(std::max<int64_t>(ttl_ms, 0))});
+    }
+  }
+  for (uint32_t i = 0; i < DatabasesOfNode(state.parts.options->command); ++i) {
+    const AvailableCounts counts =
+        CountAvailable(state.parts.shard->services().cluster, DbIndex(i));
+    if (counts.keys == 0) continue;
+    const int64_t ttl_ms = AvailableAverageTtlMs(state.parts.shard->services().cluster, DbIndex(i),
+                                                 state.parts.shard->now());
+    figures.databases.push_back(
+        {DbIndex(i), counts.keys, counts.expiries, static_cast<uint64_t>(ttl_ms)});
+  }
+  return figures;
+}
+
+std::string DigestOf(const ShardState& state, const Step& step) {
+  if (!step.args.empty()) return std::to_string(HashBytes(RunNodeCommand(state, step), 0));
+  uint64_t digest = 0;
+  for (const std::string& index : state.parts.shard->services().process->indexes->Save())
+    digest = HashBytes(index, digest);
+  return std::to_string(digest);
+}
+
+std::string AnswerToNodeStep(ShardState& state, const Step& step) {
+  const Services& services = state.parts.shard->services();
+  switch (step.op) {
+    case Step::Op::kNodeCommand:
+      return RunNodeCommand(state, step);
+    case Step::Op::kDigest:
+      return DigestOf(state, step);
+    case Step::Op::kSearch:
+      return AnswerSearchOfNode(&state, step);
+    case Step::Op::kPublish:
+    case Step::Op::kCountReceivers:
+      return std::to_string(PublishOrCount(services, step));
+    case Step::Op::kAvailable:
+      return state.available.Serve(step);
+    case Step::Op::kPatterns:
+      return PatternsOf(services);
+    case Step::Op::kFigures:
+      return EncodeNodeFigures(FiguresOf(state));
+    default:
+      return {};
+  }
+}
+
+// Whether the step was sent before this node's last stall. If its sender still waits, it sends it again.
+bool RefusesAsStale(TxnLink* link, const TxnMessage& call) {
+  const Step& step = call.steps[0];
+  if (step.op != Step::Op::kAvailable || step.stall() == 0) return false;
+  const uint64_t stall = link->state().parts.shared_state->stalls.NameOfLast(link->now());
+  if (step.stall() == stall) return false;
+  link->Send(call.from, {.kind = TxnMessage::Kind::kNodeAnswer,
+                         .id = call.id,
+                         .serial = call.serial,
+                         .verdict = TxnMessage::Verdict::kLost,
+                         .answers = {std::to_string(stall)}});
+  return true;
+}
+
+}  // namespace
+
+bool NodeCallNeedsAll(const TxnMessage& message) {
+  return message.kind > TxnMessage::Kind::kEvents ||
+         std::ranges::any_of(message.steps, [](const Step& step) {
+           if (step.op == Step::Op::kSearch) return !step.args.empty();
+           return step.op != Step::Op::kPublish && step.op != Step::Op::kCountReceivers;
+         });
+}
+
+void ServeNodeCall(TxnLink* link, const TxnMessage& message) {
+  const Services& services = link->state().parts.shard->services();
+  for (size_t i = 0; message.kind == TxnMessage::Kind::kEvents && i + 1 < message.answers.size();
+       i += 2) {
+    PublishToAll(services, ChannelKind::kChannel, message.answers[i], message.answers[i + 1],
+                 Audience::kStandalone);
+  }
+  if (message.kind > TxnMessage::Kind::kEvents) link->state().listeners->Receive(message);
+  if (message.steps.empty() || RefusesAsStale(link, message)) return;
+  if (message.steps[0].op == Step::Op::kListen)
+    link->state().listeners->Listen(message.from.node, message.steps[0]);
+  // Rows that nobody waits for would be lost to their cursor.
+  if (message.serial == 0 && message.steps[0].op == Step::Op::kSearch) return;
+  std::string answer = AnswerToNodeStep(link->state(), message.steps[0]);
+  if (message.serial == 0) return;
+  if (answer.size() > kTxnBytesMax) answer = "-ERR the reply of another node is too large\r\n";
+  link->SendWhenKept(message.from,
+                     {.kind = TxnMessage::Kind::kNodeAnswer,
+                      .id = message.id,
+                      .serial = message.serial,
+                      .answers = {std::move(answer)}},
+                     message.steps[0].op == Step::Op::kSearch ? TxnLink::IfLost::kEmptied
+                                                              : TxnLink::IfLost::kDropped);
+}
+
+}  // namespace torc::cluster

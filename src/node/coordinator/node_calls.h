@@ -1,0 +1,15 @@
+#pragma once
+
+// What a node does for a client of the standalone port, on this node or another, that concerns no
+// partition: the steps of node_plans.cc, and keyspace events from other nodes.
+
+#include "node/shard/txn_link.h"
+
+namespace torc::cluster {
+
+// Whether the message can be served only with all shards of the process.
+bool NodeCallNeedsAll(const TxnMessage& message);
+// Any message to a node.
+void ServeNodeCall(TxnLink* link, const TxnMessage& message);
+
+}  // namespace torc::cluster

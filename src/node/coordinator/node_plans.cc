@@ -1,0 +1,358 @@
+// Plans for commands about what each node has for itself: subscribers, scripts, clients, settings.
+
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "base/text.h"
+#include "command/index_control.h"
+#include "node/coordinator/plan.h"
+#include "node/shard/remote_listeners.h"
+
+namespace torc::cluster {
+namespace {
+
+using Nodes = Stage::Nodes;
+
+// True once the nodes' replies are there, and none is an error. This node's is the first.
+bool HasAllReplies(Stage& stage, Nodes nodes) {
+  if (stage.number() == 0) {
+    stage.OnNodes(nodes, Step::Op::kNodeCommand, stage.call().args);
+    return false;
+  }
+  std::erase(stage.answers(), "");
+  return !stage.PassesOnError();
+}
+
+// Inside a transaction the message leaves after the commit (TxnProgram::Publish).
+void PlanPublish(Stage& stage) {
+  if (stage.number() == 0) {
+    const Step::Op op = stage.call().is_inside ? Step::Op::kCountReceivers : Step::Op::kPublish;
+    stage.OnNodes(Nodes::kAllThatAnswer, op, stage.call().args);
+    return stage.IsLast();
+  }
+  int64_t sum = 0;
+  for (const std::string& count : stage.answers()) sum += ParseInt64(count).value_or(0);
+  stage.ReplyInteger(sum);
+}
+
+std::set<std::string_view> UnionOf(const std::vector<std::string>& arrays) {
+  std::set<std::string_view> all;
+  for (const std::string& array : arrays) {
+    for (const std::string_view element : ElementsOf(array)) all.insert(element);
+  }
+  return all;
+}
+
+void PlanChannels(Stage& stage) {
+  if (!HasAllReplies(stage, Nodes::kAll)) return;
+  const std::set<std::string_view> channels = UnionOf(stage.answers());
+  stage.ReplyBy([&](ReplyWriter& reply) {
+    reply.Array(channels.size());
+    for (const std::string_view channel : channels) reply.Raw(channel);
+  });
+}
+
+void PlanPatternCount(Stage& stage) {
+  if (stage.number() == 0) return stage.OnNodes(Nodes::kAll, Step::Op::kPatterns, {});
+  stage.ReplyInteger(std::ssize(UnionOf(stage.answers())));
+}
+
+// Arrays of one shape, whose integers are added: PUBSUB NUMSUB; or of which any 1 counts: SCRIPT EXISTS.
+void PlanAddedArrays(Stage& stage) {
+  if (!HasAllReplies(stage, Nodes::kAll)) return;
+  const std::vector<std::string_view> own = ElementsOf(stage.answers()[0]);
+  std::vector<int64_t> sums(own.size());
+  for (const std::string& answer : stage.answers()) {
+    const std::vector<std::string_view> elements = ElementsOf(answer);
+    for (size_t i = 0; i < std::min(sums.size(), elements.size()); ++i)
+      sums[i] += IntegerOf(elements[i]);
+  }
+  const int64_t sum_max = stage.name() == "script|exists" ? 1 : INT64_MAX;
+  stage.ReplyBy([&](ReplyWriter& reply) {
+    reply.Array(own.size());
+    for (size_t i = 0; i < own.size(); ++i) {
+      own[i].starts_with(':') ? reply.Integer(std::min(sums[i], sum_max)) : reply.Raw(own[i]);
+    }
+  });
+}
+
+// A node that misses a SCRIPT LOAD gets the script when it needs it (PlanFetchScript).
+void PlanEverywhere(Stage& stage) {
+  const bool may_miss_nodes = stage.name() == "script|load" || stage.name() == "pool|invalidate";
+  const Nodes nodes = may_miss_nodes ? Nodes::kAllThatAnswer : Nodes::kAll;
+  if (HasAllReplies(stage, nodes)) stage.Reply(std::move(stage.answers()[0]));
+}
+
+// Integers are added. Else the first reply counts that is no error.
+void PlanAnywhere(Stage& stage) {
+  if (stage.number() == 0) {
+    return stage.OnNodes(Nodes::kAll, Step::Op::kNodeCommand, stage.call().args);
+  }
+  std::vector<std::string>& answers = stage.answers();
+  std::erase(answers, "");
+  int64_t sum = 0;
+  for (const std::string& answer : answers) sum += IntegerOf(answer);
+  if (answers[0].starts_with(':')) return stage.ReplyInteger(sum);
+  const auto found = std::ranges::find_if_not(answers, IsError);
+  stage.Reply(std::move(found == answers.end() ? answers[0] : *found));
+}
+
+void PlanClientList(Stage& stage) {
+  if (!HasAllReplies(stage, Nodes::kAll)) return;
+  std::string lines;
+  for (const std::string& answer : stage.answers()) lines += TextOf(answer);
+  stage.ReplyBy([&](ReplyWriter& reply) { reply.Verbatim("txt", lines); });
+}
+
+void PlanSharedText(Stage& stage) {
+  if (stage.number() == 0)
+    return stage.OnNodes(Nodes::kThis, Step::Op::kNodeCommand, stage.call().args);
+  if (stage.number() > 1) return AwaitSharedText(stage, std::nullopt);
+  if (!stage.PassesOnError()) AwaitSharedText(stage, std::move(stage.answers()[0]));
+}
+
+// CLIENT TRACKING and MONITOR, before they run on the connection.
+void PlanListen(Stage& stage) {
+  if (stage.number() > 0) return stage.Reply({});
+  const bool monitors = stage.name() == "monitor";
+  stage.OnNodes(Nodes::kAllThatAnswer, Step::Op::kListen,
+                {std::string(monitors ? RemoteListeners::kCommands : RemoteListeners::kKeys)});
+}
+
+// All but those that name a machine's addresses, files or place. The password goes by the topology.
+bool IsSharedConfig(std::string_view name) {
+  constexpr std::string_view kPrefixes[] = {"bind",
+                                            "port",
+                                            "http-port",
+                                            "standalone-",
+                                            "tls-",
+                                            "dir",
+                                            "dbfilename",
+                                            "encryption-",
+                                            "cluster-announce-",
+                                            "replica-announce",
+                                            "slave-announce",
+                                            "cluster-zone",
+                                            "cluster-weight",
+                                            "requirepass"};
+  const std::string lower = Lowercase(name);
+  return std::ranges::none_of(kPrefixes, [&](auto prefix) { return lower.starts_with(prefix); });
+}
+
+// Settings that decide what becomes of keys have to be alike on all nodes, also on one that starts later.
+void KeepSettingsOfKeys(Stage& stage) {
+  constexpr std::string_view kPrefixes[] = {"notify-keyspace-events",
+                                            "maxmemory",
+                                            "lfu-",
+                                            "hash-max-",
+                                            "set-max-",
+                                            "zset-max-",
+                                            "list-",
+                                            "stream-",
+                                            "hll-",
+                                            "proto-max-bulk-len"};
+  constexpr std::string_view kFormerWord = "ziplist";
+  if (!stage.state().cluster_map.Has(kFeatureTransactions)) return;
+  const Words& args = stage.call().args;
+  for (size_t i = 2; i + 1 < args.size(); i += 2) {
+    std::string name = Lowercase(args[i]);
+    if (std::ranges::none_of(kPrefixes, [&](auto prefix) { return name.starts_with(prefix); }))
+      continue;
+    if (const size_t at = name.find(kFormerWord); at != std::string::npos)
+      name.replace(at, kFormerWord.size(), "listpack");
+    stage.state().parts.shard->services().cluster->Share(ClusterText::kSetting, name, args[i + 1]);
+  }
+}
+
+void PlanConfigSet(Stage& stage) {
+  const Words& args = stage.call().args;
+  if (stage.number() == 0) return stage.OnNodes(Nodes::kThis, Step::Op::kNodeCommand, args);
+  if (stage.PassesOnError()) return;
+  if (stage.number() > 1) {
+    KeepSettingsOfKeys(stage);
+    return stage.Reply(std::move(stage.answers()[0]));
+  }
+  Words shared = {args[0], args[1]};
+  for (size_t i = 2; i + 1 < args.size(); i += 2) {
+    if (IsSharedConfig(args[i])) shared.insert(shared.end(), {args[i], args[i + 1]});
+  }
+  stage.OnNodes(Nodes::kAll, Step::Op::kNodeCommand, std::move(shared));
+}
+
+// The newest entries of all nodes.
+void PlanSlowlog(Stage& stage) {
+  constexpr int64_t kUsualCount = 10;
+  if (!HasAllReplies(stage, Nodes::kAll)) return;
+  std::multimap<int64_t, std::string_view, std::greater<>> by_time;
+  for (const std::string& answer : stage.answers()) {
+    const std::vector<std::string_view> entries = ElementsOf(answer);
+    if (entries.empty()) continue;
+    // An earlier release tells no microseconds.
+    const std::vector<std::string_view> times_us = Split(TextOf(entries.back()), ' ');
+    for (size_t i = 0; i < entries.size(); ++i) {
+      const std::vector<std::string_view> fields = ElementsOf(entries[i]);
+      if (fields.size() < 2) continue;
+      const auto time_us = i < times_us.size() ? ParseInt64(times_us[i]) : std::nullopt;
+      by_time.emplace(time_us.value_or(IntegerOf(fields[1]) * 1'000'000), entries[i]);
+    }
+  }
+  const Words& args = stage.call().args;
+  const int64_t wanted = args.size() > 2 ? ParseInt64(args[2]).value_or(0) : kUsualCount;
+  while (wanted >= 0 && std::ssize(by_time) > wanted) by_time.erase(std::prev(by_time.end()));
+  stage.ReplyBy([&](ReplyWriter& reply) {
+    reply.Array(by_time.size());
+    for (const auto& [time, entry] : by_time) reply.Raw(entry);
+  });
+}
+
+// Each node tells of a command how many calls took at most 1, 2, 4 … microseconds.
+void PlanLatencyHistogram(Stage& stage) {
+  if (!HasAllReplies(stage, Nodes::kAll)) return;
+  struct Histogram {
+    int64_t calls = 0;
+    std::map<int64_t, int64_t> calls_by_bound;  // not cumulative
+  };
+  std::map<std::string_view, Histogram> histograms;
+  for (const std::string& answer : stage.answers()) {
+    const std::vector<std::string_view> commands = ElementsOf(answer);
+    for (size_t i = 0; i + 1 < commands.size(); i += 2) {
+      const std::vector<std::string_view> figures = ElementsOf(commands[i + 1]);
+      if (figures.size() < 4) continue;
+      Histogram& sum = histograms[TextOf(commands[i])];
+      sum.calls += IntegerOf(figures[1]);
+      const std::vector<std::string_view> buckets = ElementsOf(figures[3]);
+      int64_t below = 0;
+      for (size_t b = 0; b + 1 < buckets.size(); b += 2) {
+        const int64_t calls = IntegerOf(buckets[b + 1]);
+        sum.calls_by_bound[IntegerOf(buckets[b])] += calls - std::exchange(below, calls);
+      }
+    }
+  }
+  stage.ReplyBy([&](ReplyWriter& reply) {
+    reply.Map(histograms.size());
+    for (const auto& [name, sum] : histograms) {
+      reply.Bulk(name);
+      reply.Map(2);
+      reply.Bulk("calls");
+      reply.Integer(sum.calls);
+      reply.Bulk("histogram_usec");
+      reply.Map(sum.calls_by_bound.size());
+      int64_t so_far = 0;
+      for (const auto& [bound_us, calls] : sum.calls_by_bound) {
+        reply.Integer(bound_us);
+        reply.Integer(so_far += calls);
+      }
+    }
+  });
+}
+
+}  // namespace
+
+bool SetsSharedConfig(Argv argv) {
+  for (size_t i = 2; i + 1 < argv.size(); i += 2) {
+    if (IsSharedConfig(argv[i])) return true;
+  }
+  return false;
+}
+
+void PlanFetchScript(Stage& stage) {
+  if (stage.number() == 0) {
+    return stage.OnNodes(Nodes::kAllThatAnswer, Step::Op::kNodeCommand,
+                         {"SCRIPT", "SHOW", stage.call().args[0]});
+  }
+  const auto text = std::ranges::find_if(
+      stage.answers(), [](const std::string& one) { return one.starts_with('$'); });
+  if (stage.number() > 1 || text == stage.answers().end()) return stage.Reply({});
+  stage.OnNodes(Nodes::kThis, Step::Op::kNodeCommand,
+                {"SCRIPT", "LOAD", std::string(TextOf(*text))});
+}
+
+// Users, libraries and indexes reach other nodes with the topology, a heartbeat after its commit. The reply
+// waits for that, since the client's next connection may be to any node.
+void AwaitSharedText(Stage& stage, std::optional<std::string> reply) {
+  constexpr int64_t kPatienceMs = 1000;
+  Call& call = stage.call();
+  std::vector<std::string>& answers = stage.answers();
+  const int64_t now_ms = stage.state().parts.shard->now().value();
+  if (reply.has_value()) {
+    call.memory = {*std::move(reply), std::to_string(now_ms + kPatienceMs)};
+  } else {
+    std::erase(answers, "");
+    const bool is_same = std::ranges::adjacent_find(answers, std::not_equal_to()) == answers.end();
+    if (is_same || now_ms >= ParseInt64(call.memory[1]))
+      return stage.Reply(std::move(call.memory[0]));
+  }
+  const std::string& user = stage.name() == "acl|setuser" ? call.args[2] : call.args.back();
+  Words digested;
+  if (call.command->own_name() == "acl") digested = {"ACL", "GETUSER", user};
+  if (call.command->own_name() == "function") digested = {"FUNCTION", "DUMP"};
+  if (call.command->own_name() == "pool") digested = {"POOL", "LIST"};
+  stage.OnNodes(Nodes::kAllThatAnswer, Step::Op::kDigest, std::move(digested));
+}
+
+void PlanAwaitSharedText(Stage& stage) {
+  AwaitSharedText(stage, stage.number() == 0 ? std::optional<std::string>("") : std::nullopt);
+}
+
+bool ChangesSharedText(const Command& command) {
+  constexpr std::string_view kNames[] = {"acl|setuser",     "acl|deluser",    "function|load",
+                                         "function|delete", "function|flush", "function|restore",
+                                         "pool|set",        "pool|del",       "pool|load"};
+  return std::ranges::count(kNames, command.full_name) > 0 ||
+         (command.spec.group == torc::Group::kSearch && command.Has(kWrite));
+}
+
+bool NeedsMetadataLock(const ShardState& state, const Command& command) {
+  if (command.reach != Reach::kProcess) return false;
+  return ChangesSharedText(command) || command.full_name == "acl|load" ||
+         (IsFlush(command.full_name) && !state.parts.shard->services().process->indexes->empty());
+}
+
+Plan NodePlanOf(const Command& command) {
+  if (ChangesSharedText(command)) return PlanSharedText;
+  static constexpr std::pair<std::string_view, Plan> kPlans[] = {
+      {"publish", PlanPublish},
+      {"spublish", PlanPublish},
+      {"pubsub|channels", PlanChannels},
+      {"pubsub|shardchannels", PlanChannels},
+      {"pubsub|numsub", PlanAddedArrays},
+      {"pubsub|shardnumsub", PlanAddedArrays},
+      {"pubsub|numpat", PlanPatternCount},
+      {"script|load", PlanEverywhere},
+      {"script|flush", PlanEverywhere},
+      {"script|exists", PlanAddedArrays},
+      {"script|show", PlanAnywhere},
+      {"client|list", PlanClientList},
+      {"client|kill", PlanAnywhere},
+      {"client|unblock", PlanAnywhere},
+      {"client|pause", PlanEverywhere},
+      {"client|unpause", PlanEverywhere},
+      {"client|tracking", PlanListen},
+      {"monitor", PlanListen},
+      {"config|set", PlanConfigSet},
+      {"config|resetstat", PlanEverywhere},
+      {"config|rewrite", PlanEverywhere},
+      {"slowlog|get", PlanSlowlog},
+      {"slowlog|len", PlanAnywhere},
+      {"slowlog|reset", PlanEverywhere},
+      {"latency|histogram", PlanLatencyHistogram},
+      {"hotkeys|start", PlanHotkeysChange},
+      {"hotkeys|stop", PlanHotkeysChange},
+      {"hotkeys|reset", PlanHotkeysChange},
+      {"hotkeys|get", PlanHotkeysGet},
+      {"pool|invalidate", PlanEverywhere},
+      {"pool|curve", PlanWorkload},
+      {"pool|prefixes", PlanWorkload},
+      {"pool|stats", PlanWorkload},
+      {"acl|usage", PlanUsage},
+      {"info", PlanInfo}};
+  for (const auto& [name, plan] : kPlans) {
+    if (name == command.full_name) return plan;
+  }
+  return nullptr;
+}
+
+}  // namespace torc::cluster

@@ -1,0 +1,19 @@
+#pragma once
+
+#include "node/coordinator/plan.h"
+
+namespace torc::cluster {
+
+// For the commands of RunsInRounds (types/search/search_rounds.h).
+void PlanSearch(Stage& stage);
+// FT.DEL. A participant tries commands where there is no index, so the client's node looks that up.
+void PlanDeleteDocument(Stage& stage);
+inline bool ReadsIndexDefinitions(const Command& command) {
+  return command.spec.group == torc::Group::kSearch || command.full_name == "ft.del";
+}
+inline bool UsesCursor(const Command& command) {
+  return command.spec.parent == "ft.cursor";
+}
+void PlanCursor(Stage& stage);
+
+}  // namespace torc::cluster

@@ -1,0 +1,513 @@
+#include "node/groups/call_router.h"
+
+#include <algorithm>
+
+#include "base/key_slot.h"
+#include "base/text.h"
+#include "command/dispatcher.h"
+#include "command/session.h"
+#include "command/transaction.h"
+#include "features/keys/match_deletion.h"
+#include "node/available/available_node.h"
+#include "node/coordinator/txn_coordinator.h"
+#include "node/driver_bug.h"
+#include "node/reads/local_reads.h"
+#include "node/shard/copy_applier.h"
+#include "node/txn/receipts.h"
+#include "node/wire/messages.h"
+#include "resp/errors.h"
+#include "resp/resp_text.h"
+
+namespace torc::cluster {
+namespace {
+
+// Time for a committed topology change to get to all reachable nodes: a few heartbeats.
+constexpr int64_t kTextSpreadsUs = 500'000;
+
+constexpr std::string_view kBehindRefused =
+    "TRYAGAIN a command before this one belongs to another node";
+
+ClusterSession& ClusterPartOf(Session& session, const ShardGroupsParts& parts) {
+  if (session.cluster == nullptr) [[unlikely]] {
+    session.cluster = std::make_unique<ClusterSession>(
+        static_cast<size_t>(parts.options->keyspace.partition_count), parts.now().value());
+  }
+  return *session.cluster;
+}
+
+size_t BytesOf(Argv argv) {
+  size_t bytes = 0;
+  for (const std::string_view arg : argv) bytes += arg.size();
+  return bytes;
+}
+
+// Whether the call may add data now, rather than at a later EXEC.
+bool MayGrow(const Session& session, const Command& command) {
+  if (session.transaction != nullptr) {
+    return command.Has(kRunsQueue) &&
+           (session.transaction->flags() & (kWrite | kMayReplicate)) != 0;
+  }
+  return command.Has(kDenyOom) ||
+         (command.spec.group == torc::Group::kScripting && !command.Has(kReadonly));
+}
+
+// Records a write for WAIT and WAITAOF. Without `partition` it counts for all partitions.
+void NoteWrite(Session& session, std::optional<PartitionId> partition, WriteCopies copies,
+               const ShardGroupsParts& parts) {
+  if (session.visiting) return;
+  for (ClusterSession::Writes& writes : ClusterPartOf(session, parts).writes) {
+    if (partition.has_value()) {
+      writes.partitions[partition->value()] = true;
+    } else {
+      writes.partitions.assign(writes.partitions.size(), true);
+    }
+    if (copies == WriteCopies::kOne && !writes.unconfirmed_since_us.has_value()) {
+      writes.unconfirmed_since_us = parts.now().value();
+    }
+  }
+}
+
+}  // namespace
+
+void RunAvailableForm(CommandContext& context, ArgCursor /*args*/) {
+  static_cast<CallRouter*>(context.services.cluster)->available().Run(context);
+}
+
+CallRouter::CallRouter(ShardState* state, ShardMetadata* metadata, TxnCoordinator* coordinator)
+    : state_(state), metadata_(metadata), coordinator_(coordinator) {
+  state_->coordinator = coordinator;
+}
+
+void CallRouter::Coordinate(Session& session, const Command& command, Argv argv) {
+  SessionOf(session).fetch = 0;
+  const bool may_write = command.Has(kWrite) || command.Has(kRunsQueue) || RunsScript(command);
+  if (may_write) NoteWrite(session, std::nullopt, WriteCopies::kMost, state_->parts);
+  coordinator_->Begin(session, command, argv);
+}
+
+void CallRouter::Abandon(Session& session) {
+  coordinator_->Forget(session);
+}
+
+void CallRouter::Unblock(const Session& session, std::string_view error) {
+  for (const ShardState* shard : state_->shards) {
+    if (shard->parts.shard->services().outbox == session.outbox)
+      shard->coordinator->Unblock(session, error);
+  }
+}
+
+std::string CallRouter::Recall(const Session& link, const Stamp& stamp) {
+  using Kind = Receipts::Recalled::Kind;
+  constexpr std::string_view kReplyLost = "-ERR the reply to this write was not kept\r\n";
+  const PartitionId partition = state_->PartitionOfSlot(stamp.slot);
+  if (!state_->Holds(partition) || !state_->GroupOf(partition).leading) {
+    return std::string(stamp.is_repeat == 0 ? std::string_view() : kReplyLost);
+  }
+  Receipts::Recalled recalled =
+      state_->Of(partition).receipts->Recall(partition, stamp, &state_->parts.shard->feed());
+  state_->Of(partition).stamped.Note(link);
+  if (recalled.kind == Kind::kNew) return {};
+  if (recalled.kind == Kind::kVoid) {
+    state_->refused.Note(link);
+    return EncodedError(std::string(errors::kNotRun) + "its round is over");
+  }
+  if (recalled.reply.empty()) return std::string(kReplyLost);
+  return recalled.reply.starts_with('-') ? errors::AsRun(recalled.reply)
+                                         : std::move(recalled.reply);
+}
+
+void CallRouter::KeepReceipt(const Stamp& stamp, std::string_view reply, bool has_effects) {
+  const PartitionId partition = state_->PartitionOfSlot(stamp.slot);
+  if (!state_->Holds(partition) || !state_->GroupOf(partition).leading) return;
+  state_->Of(partition).receipts->Keep(partition, stamp, reply, has_effects,
+                                       &state_->parts.shard->feed());
+}
+
+void CallRouter::Announce(std::string_view channel, std::string_view message) {
+  if (std::ranges::any_of(state_->cluster_map.nodes, HearsEvents))
+    state_->events.Add(channel, message);
+}
+
+void CallRouter::Redirect(ClientId target, std::string_view keys) {
+  for (const ClusterNodeView& node : state_->cluster_map.nodes) {
+    if (!HearsEvents(node)) continue;
+    PostTxnMessage(state_, {NodeId(node.id), 0},
+                   {.kind = TxnMessage::Kind::kRedirected,
+                    .serial = target.value(),
+                    .answers = {std::string(keys)}});
+  }
+}
+
+ClusterSession& CallRouter::SessionOf(Session& session) {
+  return ClusterPartOf(session, state_->parts);
+}
+
+const Services* CallRouter::AdmitsRead(Session& session, const KeyRef& key,
+                                       const Command* unobserved) {
+  if (!state_->available.IsPlainlyStrong(session.db, key.text)) [[unlikely]]
+    return unobserved == nullptr ||
+                   (session.forward_round != 0 && state_->available_refused.Has(session))
+               ? nullptr
+               : state_->available.AdmitsRead(session, *unobserved, key);
+  const PartitionId partition = key.partition;
+  const LocalGroup& group = state_->groups[partition.value()];
+  const bool is_usual = group.leading && state_->paused.empty() &&
+                        !state_->locks.MayBlockReads(partition) &&
+                        (group.tail.empty() || !state_->reads->MayCommitLate(partition)) &&
+                        (session.forward_round == 0 || !state_->refused.Has(session)) &&
+                        !session.forwards && !IsPlanted(DriverBug::kReadNotHeld);
+  if (!is_usual) return nullptr;
+  session.reads_copy = false;
+  if (session.cluster != nullptr) session.cluster->waits_since_us.reset();
+  state_->slot = group.first_slot;
+  state_->touched.Add(partition);
+  return &state_->parts.shard->services();
+}
+
+const Services* CallRouter::ServicesOfCurrent() const {
+  return &state_->reads->services();
+}
+
+bool CallRouter::AdmitsLookup(PartitionId partition) {
+  if (!state_->GroupOf(partition).leading) return false;
+  state_->touched.Add(partition);
+  return true;
+}
+
+Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, const KeyRef& hint) {
+  Route route = Judge(session, command, argv, hint);
+  route.slot = state_->slot;
+  return route;
+}
+
+[[gnu::always_inline]] inline std::optional<Route> CallRouter::JudgeGrowth(const Session& session,
+                                                                           const Command& command,
+                                                                           Argv argv) {
+  const size_t bytes =
+      session.transaction != nullptr ? session.transaction->allocated_bytes() : BytesOf(argv);
+  const size_t limit_bytes = state_->parts.shard->eviction().budget().limit_bytes();
+  const bool never_fits = limit_bytes != 0 && bytes > limit_bytes;
+  if (never_fits && command.Has(kDenyOom)) return Route::Refused(errors::kOom);
+  if (!state_->window.Admits(bytes)) return Route::Parked(WaitCause::kMemory);
+  return std::nullopt;
+}
+
+// Anything that may read, such as a script or a transaction, waits until the partition's tail is
+// committed. Where that may take long, a read whose key is not in the tail is answered early.
+[[gnu::always_inline]] inline WriteCopies CallRouter::AwaitedBy(const Command& command,
+                                                                const KeyRef& hint,
+                                                                PartitionId partition) {
+  if (command.Has(kWrite)) return std::min(state_->write_copies, WriteCopies::kMost);
+  const bool is_early = command.reads_one_key && state_->reads->MayCommitLate(partition) &&
+                        command.is_plain && hint.text.data() != nullptr &&
+                        state_->parts.options->reads_by_lease &&
+                        !state_->GroupOf(partition).tail.MayHaveChanged(hint.text);
+  state_->has_early_read |= is_early;
+  return is_early ? WriteCopies::kOne : WriteCopies::kMost;
+}
+
+Route CallRouter::JudgeAvailable(Session& session, const Command& command, Argv argv,
+                                 const KeyRef& hint) {
+  const Route route = state_->available.Judge(session, command, argv, hint);
+  if (route.is_local() || session.visiting) return route;
+  if (command.Has(kWrite)) {
+    for (auto& writes : ClusterPartOf(session, state_->parts).writes) writes.has_available = true;
+  }
+  return JudgeAvailableRound(session, command, route);
+}
+
+Route CallRouter::JudgeAvailableRound(const Session& session, const Command& command, Route route) {
+  if (session.forward_round == 0) return route;
+  if (state_->available_refused.Has(session)) return Route::RefusedForNow(kBehindRefused);
+  if (route.is_local() || route.kind == Route::Kind::kAvailable) {
+    const PartitionId partition = state_->PartitionOfSlot(state_->slot);
+    if (state_->Holds(partition) && state_->Of(partition).available_refused.Has(session)) {
+      route = Route::RefusedForNow(kBehindRefused);
+    } else if (command.Has(kWrite) &&
+               stale_links_.Take(session.id, state_->parts.shared_state->stalls,
+                                 state_->parts.now())) {
+      route = Route::RefusedForNow("TRYAGAIN the node has been out of touch");
+    }
+  }
+  if (route.asks_for_repeat()) state_->available_refused.Note(session);
+  return route;
+}
+
+[[gnu::always_inline]] inline Route CallRouter::Judge(Session& session, const Command& command,
+                                                      Argv argv, const KeyRef& hint) {
+  // For a command from another shard, its client's shard has decided whether it reads a copy.
+  session.reads_copy &= session.visiting;
+  std::optional<int64_t> came_us;
+  if (session.cluster != nullptr) came_us = std::exchange(session.cluster->waits_since_us, {});
+  if (command.is_on_available_keys) [[unlikely]]
+    return JudgeAvailableRound(session, command,
+                               state_->available.JudgeVisitor(session, command, argv, hint));
+  if (state_->available.in_use()) [[unlikely]] {
+    const Route route = JudgeAvailable(session, command, argv, hint);
+    if (!route.is_local()) return route;
+  }
+  if (session.standalone) [[unlikely]] {
+    state_->slot = kNoSlot;
+    if (const auto route = coordinator_->RouteOf(session, command, argv)) return *route;
+  } else if (state_->parts.crosses_slots) [[unlikely]] {
+    state_->slot = kNoSlot;
+    if (const auto route = coordinator_->RouteAcrossSlots(session, command, argv)) return *route;
+  }
+  int slot = kNoSlot;
+  const bool runs_queue = command.Has(kRunsQueue) && session.transaction != nullptr;
+  const bool fits = runs_queue ? SlotOfQueue(*session.transaction, &slot)
+                               : SlotOfCall(command, argv, hint, &slot);
+  state_->slot = slot;
+  state_->write_copies = session.write_copies == WriteCopies::kConfigured
+                             ? *state_->parts.write_copies
+                             : session.write_copies;
+  if (!fits) return Route::Refused(errors::kCrossSlot);
+  if (slot == kNoSlot) return JudgeWithoutSlot(session, command, argv, came_us);
+  const PartitionId partition = state_->PartitionOfSlot(slot);
+  if (session.forward_round != 0 && IsRoundRefused(session, partition)) [[unlikely]]
+    return Route::RefusedForNow(kBehindRefused);
+  if (state_->Of(partition).paused.Has(partition)) {
+    // A read from a copy needs no leader.
+    if (state_->GroupOf(partition).leading || session.forward_round != 0)
+      return Route::Parked(WaitCause::kLeader);
+    const Route route = JudgeElsewhere(session, command, came_us);
+    return session.reads_copy ? route : Route::Parked(WaitCause::kLeader);
+  }
+  if (session.visiting && state_->refused.Has(session)) [[unlikely]]
+    return SendBack();
+  // A command from another shard was admitted by its client's shard.
+  if (MayGrow(session, command) && !session.visiting && state_->GroupOf(partition).leading) {
+    if (const auto refusal = JudgeGrowth(session, command, argv)) return *refusal;
+  }
+  if (!command.Has(kReadonly)) NoteWrite(session, partition, state_->write_copies, state_->parts);
+  if (state_->GroupOf(partition).leading) {
+    if (runs_queue || (state_->Holds(partition) && state_->Of(partition).locks.Has(partition)) ||
+        command.reach == Reach::kProcess) [[unlikely]] {
+      if (const auto route = JudgeLocks(session, command, argv)) return *route;
+    }
+    // A command for another shard's partition is routed again there, or once that is borrowed.
+    if (!command.Has(kWrite) && IsPlanted(DriverBug::kReadNotHeld)) return {};
+    if (state_->Holds(partition)) {
+      state_->touched.Add(partition, AwaitedBy(command, hint, partition));
+    } else if (state_->PrimaryElsewhere(partition)) [[unlikely]] {
+      ++state_->role_changes;  // its shard is ahead of this one's cluster map, or lags
+    }
+    return {};
+  }
+  return JudgeNotLed(session, command, argv, came_us);
+}
+
+Route CallRouter::JudgeNotLed(Session& session, const Command& command, Argv argv,
+                              std::optional<int64_t> came_us) {
+  const PartitionId partition = state_->PartitionOfSlot(state_->slot);
+  // For the shard's own clients the forwarder decides this, since it knows their earlier commands.
+  if (session.visiting && session.visit_round == Session::kLeasedReadRound) {
+    return state_->reads->Covers(session, command) && state_->reads->Admit(session, command, argv)
+               ? Route{.kind = Route::Kind::kCurrent}
+               : SendBack();
+  }
+  if (!state_->PrimaryElsewhere(partition) &&
+      state_->cluster_map_count < state_->Of(partition).cluster_map_count) {
+    // The partition's shard has a newer cluster map, which this shard is about to get.
+    state_->copy_reads.RetryAt(state_->parts.now().value() + CopyReads::kPatienceUs);
+    return Route::Parked(WaitCause::kLeader);
+  }
+  // Any node may start a CLUSTERSCAN.
+  if (command.spec.name == "clusterscan" && argv[1] == "0") return {};
+  return JudgeElsewhere(session, command, came_us);
+}
+
+Route CallRouter::JudgeWithoutSlot(Session& session, const Command& command, Argv argv,
+                                   std::optional<int64_t> came_us) {
+  if (const auto route = coordinator_->AwaitMetadataLock(session, command)) {
+    if (came_us && route->kind == Route::Kind::kParked) session.cluster->waits_since_us = came_us;
+    return *route;
+  }
+  const bool is_of_cluster = command.spec.group == torc::Group::kSearch || IsMatchDeletion(command);
+  if (is_of_cluster && session.transaction == nullptr) {
+    if (const auto route = coordinator_->RouteOf(session, command, argv)) return *route;
+  }
+  const bool publishes = command.Has(kPubsub) && command.Has(kMayReplicate) && !session.visiting;
+  if (publishes && state_->parts.shared_state->messages_out.is_full())
+    return Route::Parked(WaitCause::kMessages);
+  if (command.spec.name == "readonly") ClusterPartOf(session, state_->parts).said_readonly = true;
+  if (command.Has(kAllPartitions) && session.transaction == nullptr && !session.visiting) {
+    const Route route = JudgeWholeNode(session, command, argv, came_us);
+    if (!route.is_local()) return route;
+  }
+  const bool may_write = command.Has(kWrite) ||
+                         (command.Has(kRunsQueue) && session.transaction != nullptr) ||
+                         command.spec.group == torc::Group::kScripting;
+  if (!may_write) return {};
+  if (const auto route = JudgeLocks(session, command, argv)) return *route;
+  NoteWrite(session, std::nullopt, state_->write_copies, state_->parts);
+  return {};
+}
+
+ReadLevel CallRouter::ReadLevelOf(const Session& session) const {
+  const bool is_link = session.forward_round != 0;
+  ReadLevel level = session.reads;
+  if (!is_link) {
+    const ReadLevel& configured = state_->parts.live->reads;
+    if (level.copies == ReadCopies::kConfigured) level.copies = configured.copies;
+    if (level.age_ms_max == ReadLevel::kAnyAge) level.age_ms_max = configured.age_ms_max;
+  }
+  const bool is_strong = (is_link || session.standalone) && level.copies != ReadCopies::kNearest;
+  return is_strong ? ReadLevel{ReadCopies::kMost} : level;
+}
+
+Route CallRouter::JudgeElsewhere(Session& session, const Command& command,
+                                 std::optional<int64_t> came_us) {
+  const PartitionId partition = state_->PartitionOfSlot(state_->slot);
+  const ReadLevel level = ReadLevelOf(session);
+  const bool takes_copy = level.copies != ReadCopies::kMost && MayReadCopy(command) &&
+                          session.transaction == nullptr && !IsTriedInSlot(session, command);
+  if (session.visiting || ((session.forward_round != 0 || session.standalone) && !takes_copy)) {
+    // A read of a copy has no place in its client's order, so later commands may overtake it.
+    if (!session.reads_copy) NoteRefused(session);
+    return Elsewhere(partition);
+  }
+  if (state_->parts.forwards && command.full_name.starts_with("fcall")) {
+    // A library that was just loaded here may not have reached the node that runs the call yet.
+    const int64_t now_us = state_->parts.now().value();
+    if (metadata_->has_pending() ||
+        now_us < state_->parts.shared_state->text_kept_at_us + kTextSpreadsUs) {
+      state_->copy_reads.RetryAt(now_us + kTextSpreadsUs / 10);
+      return Route::Parked(WaitCause::kMetadata);
+    }
+  }
+  const int64_t current_us = state_->Of(partition).copy_reads.current_us(partition);
+  session.reads_copy = takes_copy && current_us != CopyReads::kNoCopy;
+  ClusterSession& client = ClusterPartOf(session, state_->parts);
+  const bool takes_any = IsEventual(level.copies) && level.age_ms_max == ReadLevel::kAnyAge;
+  const bool may_be_misled = client.said_readonly && session.reads.copies == ReadCopies::kOne &&
+                             state_->parts.shared_state->former_leads.MisleadsClient(
+                                 partition, session.created_unix_ms / 1000);
+  if (session.reads_copy && (!takes_any || may_be_misled)) {
+    const int64_t now_us = state_->parts.now().value();
+    const CopyReads::Read read{partition, level, current_us, came_us.value_or(now_us), now_us};
+    const auto verdict =
+        takes_any ? JudgeFormerLead(read) : state_->copy_reads.Judge(session, read);
+    session.reads_copy = verdict == CopyReads::Verdict::kHere;
+    if (verdict == CopyReads::Verdict::kLater) {
+      client.waits_since_us = read.came_us;
+      return Route::Parked(WaitCause::kCopies);
+    }
+  }
+  if (!session.reads_copy) client.seen_elsewhere[partition.value()] = true;
+  // A read of a tracking client writes to the table of tracked keys, which only a turn may do.
+  const bool is_routed_again =
+      !state_->Holds(partition) ||
+      (session.tracking != nullptr && !state_->parts.shard->services().ReachesObservers());
+  return session.reads_copy && is_routed_again ? Route() : Elsewhere(partition);
+}
+
+std::string_view CallRouter::RefusalInScript(DbIndex db, const Command& command, Argv argv) {
+  if (state_->available.in_use() && !state_->available.AreAllStrong(db, command, argv)) {
+    return "ERR Script attempted to access an available key (cluster-available-prefix)";
+  }
+  if (!SlotOfCall(command, argv, {}, &state_->slot)) {
+    return "ERR Script attempted to access keys that do not hash to the same slot";
+  }
+  if (state_->slot == kNoSlot) return {};
+  const PartitionId partition = state_->PartitionOfSlot(state_->slot);
+  if (!state_->GroupOf(partition).leading) {
+    return "ERR Script attempted to access a non local key in a cluster node";
+  }
+  state_->touched.Add(partition);
+  return {};
+}
+
+int CallRouter::ListAvailable(DbIndex db, int slot, size_t count_goal,
+                              std::vector<std::string>* keys) {
+  if (!state_->available.in_use()) return kSlotCount;
+  return state_->available.List(db, slot, count_goal, keys);
+}
+
+bool CallRouter::ReadCopy(Session& session, Argv argv) {
+  if (state_->slot == kNoSlot) return false;
+  const PartitionId partition = state_->PartitionOfSlot(state_->slot);
+  const bool is_there =
+      state_->Of(partition).copy_reads.current_us(partition) != CopyReads::kNoCopy;
+  if (!is_there || state_->GroupOf(partition).leading) return false;
+  Shard& copies = *state_->Of(partition).copy_shard;
+  copies.BeginTurn();
+  copies.keyspace().expiry().SuspendExpiry(true);  // hide expired keys; the leader deletes them
+  state_->Of(partition).applier->CatchUp(partition);
+  if (state_->parts.shared_state->copy_faults.Of(partition) != 0) return false;
+  copies.Execute(session, argv);
+  return true;
+}
+
+Route CallRouter::Elsewhere(PartitionId partition) const {
+  if (state_->cluster_map.primaries.empty()) return Route::RefusedForNow(errors::kClusterDown);
+  return state_->PrimaryElsewhere(partition) ? Route::Redirect(state_->PrimaryOf(partition))
+                                             : Route{.kind = Route::Kind::kNoLeader};
+}
+
+std::string_view CallRouter::Redirection(const Session& session, const Route& route) {
+  WriteMoved(route.slot, state_->cluster_map.nodes[route.node], session,
+             state_->cluster_map.endpoint_type, &redirect_);
+  // Write only on a change: all shards share this cache line.
+  if (!state_->parts.shared_state->has_redirected)
+    state_->parts.shared_state->has_redirected = true;
+  return redirect_;
+}
+
+void CallRouter::HoldServed(Session& session) {
+  // The client's own shard, which is borrowed, sends the reply.
+  const auto is_home = [&](const ShardState* shard) {
+    return shard->parts.shard->services().outbox == session.outbox;
+  };
+  const auto home = std::find_if(state_->shards.begin(), state_->shards.end(), is_home);
+  const LocalGroup& group = state_->GroupOf(state_->last_changed);
+  if (home == state_->shards.end() || !group.leading || group.proposed == group.committed) return;
+  const uint64_t ticket = (*home)->waits.Open(1);
+  state_->AwaitGroup(state_->last_changed, WriteCopies::kMost,
+                     {(*home)->parts.shard->index(), ticket});
+  session.replies.HoldNew(ticket | CommitWaits::kTicketBit);
+}
+
+void CallRouter::Publish(std::string_view channel, std::string_view message) {
+  state_->outgoing.push_back(
+      {.kind = ToConsensus::Kind::kPublish, .payload = EncodeMessage(channel, message)});
+  state_->parts.shared_state->messages_out.Add(state_->outgoing.back().payload.size());
+}
+
+void CallRouter::Ask(AdminRequest admin_request) {
+  ToConsensus message{.kind = ToConsensus::Kind::kAdminRequest};
+  message.admin_request = std::make_unique<AdminRequest>(std::move(admin_request));
+  state_->outgoing.push_back(std::move(message));
+}
+
+ClusterFigures CallRouter::figures() const {
+  const SharedNodeState& shared_state = *state_->parts.shared_state;
+  return {.messages_sent = shared_state.frames_sent,
+          .messages_received = shared_state.frames_received,
+          .bytes_sent = shared_state.bytes_sent,
+          .bytes_saved = shared_state.bytes_saved,
+          .partitions_moving = shared_state.partitions_moving,
+          .partitions_lacking_copies = shared_state.partitions_lacking,
+          .write_copies = *state_->parts.write_copies,
+          .commands_forwarded = shared_state.commands_forwarded,
+          .copy_leases = shared_state.copy_leases.held_count,
+          .copy_lease_reads = shared_state.copy_leases.keys_read,
+          .copy_lease_suspensions = shared_state.copy_leases.suspensions,
+          .transactions = shared_state.transactions,
+          .transactions_batched = shared_state.transactions_batched,
+          .transaction_conflicts = shared_state.transaction_conflicts,
+          .transaction_retries = shared_state.transaction_retries,
+          .lock_wait_us = shared_state.lock_wait_us,
+          .intents = shared_state.intents,
+          .elections_won = shared_state.elections_won,
+          .writes_given_up = shared_state.writes_given_up,
+          .link_overflows = shared_state.link_overflows,
+          .keys_compared = shared_state.keys_compared,
+          .copies_damaged = shared_state.copy_faults.found_count(),
+          .log_memory_bytes = shared_state.log_memory_bytes,
+          .changes_memory_bytes = shared_state.changes.size_bytes(),
+          .move = shared_state.move.Get(),
+          .health = shared_state.health.Get()};
+}
+
+}  // namespace torc::cluster

@@ -1,0 +1,181 @@
+// ShardGroups: background work between commands, and updates of the shared state.
+
+#include <algorithm>
+
+#include "base/log.h"
+#include "base/memory.h"
+#include "command/index_control.h"
+#include "features/cluster/cluster_capacity.h"
+#include "node/groups/shard_groups.h"
+#include "node/memory/memory_account.h"
+#include "node/shard/warm_copies.h"
+#include "store/tier/keyspace_tier.h"
+
+namespace torc::cluster {
+namespace {
+
+// How often the node checks how full it is.
+constexpr int64_t kCapacityUs = 10'000'000;
+constexpr size_t kReclaimItems = 200;
+
+// Of the partitions that the node holds, each shard can evict from those that it leads.
+void SetFairShares(const ShardState& state) {
+  const ClusterMap& map = state.cluster_map;
+  const auto is_self = [&](uint16_t place) {
+    return place < map.nodes.size() && map.nodes[place].myself;
+  };
+  size_t held_count = 0;
+  for (size_t i = 0; i < map.primaries.size(); ++i)
+    held_count +=
+        is_self(map.primaries[i]) || std::ranges::any_of(map.replicas[i], is_self) ? 1U : 0U;
+  for (const ShardState* shard : state.shards) {
+    const auto led_count = std::ranges::count_if(
+        shard->groups, [](const LocalGroup& group) { return group.leading.load(); });
+    shard->parts.shard->eviction().set_fair_share(
+        std::min(Ratio(static_cast<size_t>(led_count), held_count), 1.0));
+  }
+}
+
+}  // namespace
+
+void ShardGroups::ReleaseSpareRoom() {
+  ReleaseRoom(&messages_);
+  ReleaseRoom(&state_.outgoing);
+  if (!state_.saver.busy()) state_.saver.ReleaseRoom();
+  state_.parts.port->to_shard.ReleaseRoom();
+  state_.parts.port->from_shard.ReleaseRoom();
+  for (LocalGroup& group : state_.groups) group.tail.ReleaseRoom();
+  applier_.ReleaseSpareRoom();
+  ReleaseThreadCache();
+}
+
+WaitCauses ShardGroups::TakeEndedWaits() {
+  if (!state_.paused.empty()) state_.paused.ResumeLate(state_.parts.now());
+  if (state_.copy_reads.waiting()) state_.copy_reads.NoteTime(state_.parts.now().value());
+  using enum WaitCause;
+  WaitCauses ended;
+  // It also has the timer of all waits that look again after a while.
+  if (state_.copy_reads.TakeNews()) ended.Add({kCopies, kLeader, kMemory, kMetadata, kAvailable});
+  if (state_.available.TakeResumed()) ended.Add({kCopies, kAvailable});
+  if (std::exchange(may_publish_, false)) ended.Add({kMessages, kMemory});
+  if (state_.window.TakeOpened()) ended.Add({kMemory});
+  if (state_.locks.TakeResumed()) ended.Add({kLock});
+  // Whatever a command waits for here, its partition may now be served elsewhere.
+  return state_.paused.TakeResumed() ? WaitCauses::All() : ended;
+}
+
+bool ShardGroups::WorkBetweenTurns() {
+  const MonoUs now = state_.parts.now();
+  load_.Look(now);
+  reads_.Look(now);
+  if (now >= release_room_at_) {
+    release_room_at_ = now + kReleaseRoomUs;
+    ReleaseSpareRoom();
+  }
+  if (now >= warm_at_) {
+    warm_at_ = now + kWarmCopiesUs;
+    TellReadKeys(&state_);
+  }
+  comparer_.Work(now);
+  store_watch_.Look(now);
+  const Eviction& eviction = state_.parts.shard->eviction();
+  bool owes = shared_eviction_.Step(now);
+  // Copies keep up the graphs of their vector sets, so that a failover need not build them.
+  const Services& of_copies = state_.copy_shard->services();
+  owes |= of_copies.process->indexes->Work(of_copies);
+  if (state_.parts.shard->index() == 0) metadata_.SharePoolLines(now);
+  if (eviction.may_evict())
+    shared_eviction_.Weigh(*state_.parts.shard->services().process->dataset, now);
+  if (state_.available.survey() && Survey()) return true;
+  const bool has_work = state_.saver.has_work() || state_.copies().graveyard().has_garbage();
+  if (!move_slices_.Begin(has_work, state_.last_number, now)) return owes;
+  const MonoUs end = now + state_.parts.live->move_slice_us;
+  // A command that has yielded may have changed keys whose undo images the saver has not seen.
+  const bool may_save = !state_.parts.shard->keyspace().locks().locks_keys();
+  bool goes_on = true;
+  do {
+    goes_on = state_.copies().graveyard().Reclaim(kReclaimItems);
+    if (!may_save || !state_.saver.has_work()) continue;
+    state_.saver.Step();
+    goes_on = true;
+  } while (goes_on && state_.parts.now() < end);
+  move_slices_.End(now, state_.parts.now());
+  return owes || (state_.copies().graveyard().has_garbage() && !move_slices_.is_spread());
+}
+
+bool ShardGroups::Survey() {
+  std::optional<ModeSurvey>& survey = state_.available.survey();
+  // A shard that does not know the new policy yet may still write affected keys, even into a shard
+  // that it has borrowed.
+  const bool is_known = std::ranges::all_of(shards_, [&](const ShardGroups* shard) {
+    return shard->state_.available.policy_version() >= survey->version();
+  });
+  const auto objection = is_known ? survey->Step(state_.parts.shard->keyspace(), state_.copies(),
+                                                 state_.available.vnode().values().keyspace())
+                                  : std::nullopt;
+  if (!objection) return true;
+  state_.outgoing.push_back(
+      {.kind = ToConsensus::Kind::kSurveyed, .number = survey->version(), .payload = *objection});
+  survey.reset();
+  return false;
+}
+
+bool ShardGroups::Step() {
+  if (!checkpoint_.under_way()) return false;
+  SharedNodeState& shared = *state_.parts.shared_state;
+  const size_t limit = MemoryLimitBytes(*state_.parts.options);
+  const bool holds_much = limit != 0 && shared.garbage_bytes > limit / 32;
+  if (holds_much && checkpoint_.may_cancel() &&
+      MemoryAccount::IsNearlyFull(static_cast<int64_t>(AllocatedBytes()),
+                                  static_cast<int64_t>(limit))) {
+    checkpoint_.Cancel();
+  }
+  const bool more = checkpoint_.Step();
+  if (const auto result = checkpoint_.TakeResult()) {
+    state_.outgoing.push_back({.kind = ToConsensus::Kind::kCheckpointMade,
+                               .term = Term(result->ok() ? **result : 0),
+                               .number = checkpoint_number_,
+                               .payload = result->ok() ? "" : result->status().message()});
+  }
+  shared.checkpoint_backlog_bytes = checkpoint_.backlog_bytes();
+  shared.may_cancel_checkpoint = checkpoint_.may_cancel();
+  return more;
+}
+
+void ShardGroups::EveryTick() {
+  state_.available.FollowSettings();
+  const EngineOptions& options = *state_.parts.options;
+  const KeyspaceTier* const tier = state_.parts.shard->keyspace().tier();
+  const bool has_tier = tier != nullptr;
+  const bool may_evict = state_.parts.shard->eviction().may_evict();
+  state_.parts.shared_state->settings.Set(
+      {.cluster = *state_.parts.live,
+       .store = {.types = state_.parts.types,
+                 .keyspace = options.keyspace,
+                 .clock = ClockKindOf(options.eviction.policy),
+                 .databases = DatabasesOfNode(options.command),
+                 .tier = has_tier ? &tier->shared() : nullptr,
+                 .memory_limit_bytes = MemoryLimitBytes(options)},
+       .memory_limit_bytes = MemoryLimitBytes(options),
+       .machine_memory_bytes = options.machine_memory_bytes,
+       .may_evict = may_evict && !has_tier,
+       .disk_limit_bytes = may_evict && has_tier ? tier->shared().limit_bytes() : 0});
+  if (options.pools.table() != nullptr) SetFairShares(state_);
+  const MonoUs now = state_.parts.now();
+  if (!state_.cluster_map.founded || state_.cluster_map.primaries.empty() || now < capacity_at_)
+    return;
+  capacity_at_ = now + kCapacityUs;
+  const Eviction& eviction = *state_.parts.shard->services().eviction;
+  const size_t limit = eviction.budget().limit_bytes();
+  const size_t used = AllocatedBytes();
+  const auto news =
+      capacity_.Look({.data_bytes_max = ClusterCapacity(state_.cluster_map, limit),
+                      .node_bytes_max = limit,
+                      .node_bytes = used - std::min(used, eviction.budget().uncounted_bytes()),
+                      .copies = state_.cluster_map.copies,
+                      .may_evict = eviction.may_make_room()});
+  if (!news.has_value()) return;
+  Log(news->is_warning ? LogLevel::kWarning : LogLevel::kNotice, "Cluster: %s", news->text.c_str());
+}
+
+}  // namespace torc::cluster

@@ -1,0 +1,199 @@
+#pragma once
+
+// ShardAvailable: a shard's side of the available keys, which any owner serves to its clients. It says
+// which calls are about them and whether they may run on this node, runs them on the vnode of their
+// partition, and keeps what their replies wait for.
+
+#include <array>
+#include <atomic>
+#include <functional>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "command/cluster/cluster_interface.h"
+#include "node/available/mode_survey.h"
+#include "node/available/vnode.h"
+#include "node/shard/copy_fetches.h"
+#include "node/shard/group_tail.h"
+#include "node/wire/txn_message.h"
+
+namespace torc::cluster {
+
+struct ShardState;
+
+inline constexpr std::string_view kAvailableInTransaction =
+    "ERR transactions do not work on available keys, which nodes change without agreement "
+    "(cluster-available-prefix)";
+
+class ShardAvailable final : public OtherKeys {
+ public:
+  // What a reply waits for at one shard.
+  struct Awaited {
+    ShardAvailable* at = nullptr;
+    available::Copies copies = available::Copies::kOne;
+    uint64_t job = 0;  // of its ItemCopier, which comes first; 0: none
+    uint64_t batch = 0;
+  };
+
+  // A member of `state`, as the cluster map is.
+  ShardAvailable(ShardState* state, const ClusterMap* cluster_map)
+      : state_(*state), cluster_map_(*cluster_map) {}
+
+  // Else all keys are strong, as far as this shard knows.
+  bool in_use() const { return cluster_map_.policy != nullptr; }
+  // Once any shard has a policy.
+  Vnode& vnode() { return vnode_ != nullptr ? *vnode_ : MakeVnode(); }
+
+  // --- Whether a call runs here
+  // Whether the key is strong, and stays so. Most reads ask.
+  bool IsPlainlyStrong(DbIndex db, std::string_view key) const {
+    return !in_use() || (!key.empty() && !may_begin_[static_cast<uint8_t>(key[0])]) ||
+           (!cluster_map_.policy->next && !pools_->rules().Find(db, key).is_available());
+  }
+  // As ClusterInterface::AdmitsRead, for all other keys.
+  const Services* AdmitsRead(const Session& session, const Command& command, const KeyRef& key);
+  // As ClusterInterface::RouteOf; local if the call's keys are strong. Else it sets ShardState::slot.
+  Route Judge(Session& session, const Command& command, Argv argv, const KeyRef& hint);
+  // These two are for a form that another shard has sent.
+  bool MustWait(DbIndex db, const Command& command, Argv argv) {
+    return NeedOf(db, command, argv) == ColdReads::Need::kWait;
+  }
+  Route JudgeVisitor(const Session& session, const Command& command, Argv argv, const KeyRef& hint);
+  bool reads_disk() const {
+    return vnode_ != nullptr && vnode_->tier() != nullptr && vnode_->tier()->is_reading();
+  }
+  bool AreAllStrong(DbIndex db, const Command& command, Argv argv) const;
+  bool AreAllAvailable(DbIndex db, const Command& command, Argv argv) const;
+  // Of a call that they accept: whether to run it twice leaves what running it once does.
+  bool IsIdempotent(const Command& command, Argv argv) const;
+  // An index into the nodes; nothing if this node serves the slot.
+  std::optional<uint16_t> OwnerElsewhere(int slot) const;
+
+  // --- Running it
+  // Whether any has run here since the last call.
+  bool TakeUsed() { return std::exchange(is_used_, false); }
+  // The handler of all forms.
+  void Run(CommandContext& context);
+  // For a client of the standalone port, on this node or another: returns the reply. With all shards.
+  std::string Serve(const Step& step);
+
+  // --- All keys (shard_available_keys.cc). These four need the shards of the keys.
+  // As ClusterInterface::VisitAvailable, and so on.
+  void Visit(DbIndex db, std::optional<PartitionId> partition, const TableVisitor& visit) const;
+  void VisitAll(const std::function<void(const Keyspace&)>& visit) const;
+  int List(DbIndex db, int slot, size_t count_goal, std::vector<std::string>* keys);
+  // A slice of a flush from `slot` on; returns the next slot. The reply waits for the last one.
+  int Flush(std::optional<DbIndex> db, const std::function<bool(PartitionId)>& is_chosen, int slot,
+            WriteCopies copies);
+  // Whether a flush of that database, or of all, has available keys to remove.
+  bool Flushes(std::optional<DbIndex> db) const;
+  // What eviction can free in a partition of this shard.
+  size_t EvictableBytesOf(PartitionId partition) const;
+  // Looks which partitions the shard leads. Returns by how much that has changed bytes().
+  int64_t Recount();
+  // OtherKeys: those of these partitions.
+  size_t bytes() const override { return vnode_ == nullptr ? 0 : vnode_->values().counted_bytes(); }
+  bool Evict(uint64_t score_min) override;
+  size_t ResidentBytes() const override;
+  Spiller::Freed Spill() override;
+
+  // --- Turns (shard_available_turns.cc)
+  // True if reads of the disk tier may have ended.
+  bool Work() { return vnode_ != nullptr && WorkOn(); }
+  bool has_work() const {
+    return vnode_ != nullptr && (may_release_ || resumes_ || vnode_->has_work());
+  }
+  MonoUs due() const { return vnode_ == nullptr ? MonoUs(INT64_MAX) : vnode_->due(); }
+  bool has_output() const { return vnode_ != nullptr && vnode_->has_output(); }
+  // Before and after a turn of the shard's driver.
+  void HandOver() {
+    if (vnode_ != nullptr) vnode_->HandOver();
+  }
+  void NoteDriven() {
+    may_release_ = (!waits_.empty() || fetches_.has_asked()) &&
+                   vnode_->Kept(available::Copies::kOne) != kept_[0];
+  }
+  // Whether commands that wait should be tried again; tells it once.
+  bool TakeResumed() { return std::exchange(resumes_, false); }
+  // With all shards, and also while no key is available.
+  void FollowSettings();
+
+  // --- The replies of the commands since the last Hold
+  bool awaits() const { return !awaited_.empty(); }
+  // At how many shards they have to wait.
+  size_t CountAwaited();
+  void Hold(GroupWait wait);
+  // For a command that lets others run in its middle.
+  std::vector<Awaited> Exchange(std::vector<Awaited> awaited) {
+    return std::exchange(awaited_, std::move(awaited));
+  }
+  void EndBorrow();
+
+  // --- A move to another shard (node/groups/thread_moves.h)
+  // Commands for that partition wait at their clients' shards.
+  void set_moving(std::optional<PartitionId> partition) {
+    moving_ = partition ? partition->value() : -1;
+  }
+  // These two with all shards.
+  bool MayGive(PartitionId partition, ShardAvailable* to);
+  void Give(PartitionId partition, ShardAvailable* to);
+
+  // --- A change of the policy
+  void NoteClusterMap();
+  // Of the last cluster map. Any thread.
+  uint64_t policy_version() const { return policy_version_.load(std::memory_order_acquire); }
+  // What this shard has still to look at.
+  std::optional<ModeSurvey>& survey() { return survey_; }
+
+ private:
+  Route JudgeStrong(const Session& session, const Command& command, Argv argv);
+  Route JudgeAvailable(Session& session, const Command& command, Argv argv);
+  Route JudgeAcrossSlots(Session& session, const Command& command, Argv argv, bool is_mixed);
+  // Of a call that runs on this node, if it may.
+  Route JudgeMemory(const Command& command);
+  Route JudgeAtShard(DbIndex db, const Command& command, Argv argv);
+  ColdReads::Need NeedOf(DbIndex db, const Command& command, Argv argv);
+  Route Refuse(const Command& command, std::string_view why);
+  // Logs it once if they may not.
+  bool MayRemoveKeys() const;
+  void Emit(KeyEvents events, ClientId client);
+  // Tells subscribers and tracking clients of expiry, eviction and other nodes' writes.
+  void TellEvents(AvailableValues& values);
+
+  Vnode& MakeVnode();
+  bool WorkOn();
+  void Await(Awaited awaited);
+  void Release();
+
+  ShardState& state_;
+  const ClusterMap& cluster_map_;
+  Vnode* vnode_ = nullptr;
+  KeyspacePools* pools_ = nullptr;  // of the strong keys; its rules include `followed_`
+  std::shared_ptr<const AvailablePolicy> followed_;
+  std::array<bool, 256> may_begin_{};  // by its first byte: whether a key may be other than strong
+  std::vector<uint8_t> is_owned_;      // by partition: whether the node should have a copy
+  std::atomic<int> moving_ = -1;
+  bool is_used_ = false;
+  std::string refusal_;
+  std::vector<PartitionId> evictable_;  // as of the last Recount
+
+  std::vector<Awaited> awaited_;
+  std::vector<std::pair<Awaited, GroupWait>> waits_;      // for this shard's vnode
+  std::array<uint64_t, available::kCopiesKinds> kept_{};  // when they were last looked at
+  bool may_release_ = false;
+  bool resumes_ = false;
+  CopyFetches fetches_{&state_};
+  friend class CopyFetches;
+
+  std::atomic<uint64_t> policy_version_ = 0;
+  std::optional<ModeSurvey> survey_;
+};
+
+// Whether anybody may want the events of available keys. The feed itself always does, for the log.
+bool HasKeyListeners(const ShardState& state);
+bool ReadsSeveral(const Session& session, const Command& command);
+available::Copies CopiesFor(WriteCopies wanted, const ShardState& state);
+
+}  // namespace torc::cluster
