@@ -21,6 +21,7 @@ from free_ports import BUS_OFFSET  # noqa: E402
 from network_hosts import ip, run_in_own_network  # noqa: E402
 
 HEAD_BYTES = 60  # cluster/FORMAT.md, section 1
+GOSSIP = 1
 KEPT = 8  # frames of each kind
 FRAME_BYTES_MAX = 4000
 ETH_P_IP = 0x0800
@@ -107,7 +108,10 @@ def main():
         cluster.stop()
     kept = {}
     for stream in list(listener.streams.values()):
-        for frame in frames_of(stream):
+        frames = list(frames_of(stream))
+        if not any(frame[6] == GOSSIP for frame in frames):
+            continue  # a stream between two shards
+        for frame in frames:
             # The payload's first byte says what it is, but of kinds that have only one form.
             some = kept.setdefault((frame[6], frame[HEAD_BYTES]), [])
             if len(some) < KEPT and len(frame) < FRAME_BYTES_MAX:

@@ -12,6 +12,7 @@
 #include "cluster/gossip/gossip_codec.h"
 #include "cluster/health/node_report.h"
 #include "cluster/raft/coalesced_heartbeat.h"
+#include "cluster/topology/former_versions.h"
 #include "cluster/topology/topology_codec.h"
 #include "cluster/wire/node_codec.h"
 #include "cluster/wire/replication_codec.h"
@@ -71,6 +72,7 @@ TEST_CASE("what nodes of earlier releases say is understood") {
     for (std::string_view rest = bytes; !rest.empty();) {
       REQUIRE(rest.size() >= kFrameHeadBytes);
       FrameIdentity identity;
+      identity.versions.max = FrameVersionOf(ClusterVersion::kNewest);
       identity.cluster = ClusterTag(LoadLe<uint64_t>(rest.data() + 12));
       const auto head = PeekFrame(rest, identity);
       REQUIRE(head.has_value());
