@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""With cluster-forward yes, the link between two of three nodes is cut. Needs network namespaces.
+"""The link between two of three nodes is cut. Needs network namespaces.
 
 cut_link_test.py --server PATH [unittest's arguments]
 """
@@ -11,8 +11,10 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."
 import cluster_test  # noqa: E402
 from cluster_under_test import Cluster  # noqa: E402
 from network_hosts import Hosts, run_in_own_network  # noqa: E402
+from paced_load import leader_ports, slot_of  # noqa: E402
 from probes import health_of  # noqa: E402
 from server_under_test import take_flags  # noqa: E402
+from standalone_cluster import StandaloneCluster  # noqa: E402
 
 
 class CutLink(cluster_test.ClusterTest):
@@ -38,6 +40,31 @@ class CutLink(cluster_test.ClusterTest):
         for link in ((0, 1), (1, 0)):
             self.hosts.heal(*link)
         self.cluster.wait_placed()
+
+
+class Transactions(cluster_test.ClusterTest):
+    def setUp(self):
+        self.hosts = Hosts(3)
+        self.addCleanup(self.hosts.close)
+        self.cluster = StandaloneCluster(cluster_test.SERVER, 3, ["cluster-partitions 16"], (1, 2), hosts=self.hosts)
+        self.addCleanup(self.cluster.stop)
+        self.cluster.hold_leads()
+        self.cluster.start_placed()
+
+    def test_two_leaders_that_cannot_reach_each_other_end_them_by_the_third_node(self):
+        cluster = self.cluster
+        links = [self.link(node.standalone_port) for node in cluster.nodes]
+        for link in links:
+            link.socket.settimeout(60)
+        leaders = leader_ports(self.link(cluster.nodes[2].port))
+        keys = [next(key for key in map(str, range(999)) if leaders[slot_of(key)] == node.port) for node in cluster.nodes[:2]]
+        for link in ((0, 1), (1, 0)):
+            self.hosts.cut(*link)
+        # From the third node, and then from both ends of the cut.
+        for value, link in enumerate(reversed(links)):
+            self.assertEqual(link.call("MSET", keys[0], value, keys[1], value), "OK")
+            self.assertEqual(links[2].call("MGET", *keys), [b"%d" % value] * 2)
+        self.until(lambda: all(node.figures("INFO", "cluster")["transactions_prepared"] == "0" for node in cluster.nodes))
 
 
 if __name__ == "__main__":

@@ -68,6 +68,4 @@ class DistantHosts(Hosts):
         self.relay.join()
         for device in self.devices:
             os.close(device)
-        for link in ["hosts", *(f"host{i}" for i in range(len(self.sites)))]:
-            ip("link", "delete", link)
         super().close()

@@ -71,6 +71,8 @@ class Hosts:
         ip("neighbour", "delete", self.address(receiver), "dev", "eth0", host=self.enter(sender))
 
     def close(self):
+        for link in ["hosts", *(f"host{i}" for i in range(len(self.holders)))]:
+            subprocess.run(["ip", "link", "delete", link], check=False)  # it is gone if its host is
         for holder in self.holders:
             holder.kill()
             holder.wait()

@@ -6,7 +6,7 @@ import subprocess
 import threading
 import time
 
-from cluster_under_test import Client, Cluster, ReplyError
+from cluster_under_test import ADDRESSES, Client, Cluster, ReplyError
 from free_ports import free_port
 
 HAPROXY_CONFIG = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "conf", "haproxy.cfg")
@@ -17,15 +17,17 @@ def find_haproxy():
 
 
 class StandaloneCluster(Cluster):
-    def __init__(self, binary, count=3, lines=("cluster-partitions 64",), threads=(1, 2, 3)):
+    def __init__(self, binary, count=3, lines=("cluster-partitions 64",), threads=(1, 2, 3), hosts=None):
         self.proxy = None
         self.port = None
-        super().__init__(binary, count, lines, threads)
+        super().__init__(binary, count, lines, threads, hosts=hosts)
 
     def add(self, port=None):
         node = super().add(port)
         node.standalone_port = free_port()
         node.options += ["--standalone-port", str(node.standalone_port)]
+        if self.hosts is not None:
+            ADDRESSES[node.standalone_port] = ADDRESSES[node.port]
         return node
 
     def start_placed(self):

@@ -30,5 +30,7 @@ inline constexpr ClusterFeature kFeatureVnodes{ClusterVersion::k2};
 inline constexpr ClusterFeature kFeatureShardCalls{ClusterVersion::k3};
 // Also the notes on fills in replies to other nodes.
 inline constexpr ClusterFeature kFeaturePools{ClusterVersion::k3, "pools, limits and TTLs in sets"};
+// Messages of transactions that go by a third node.
+inline constexpr ClusterFeature kFeatureDetours{ClusterVersion::k4};
 
 }  // namespace torc

@@ -3,10 +3,14 @@
 // TxnPost: carries the messages of transactions (node/txn/) between the shards of all nodes. Those of
 // a turn for one node share a frame. A long one travels in pieces, no faster than the link takes them,
 // so that it does not push Raft's frames out. Messages arrive in order, or not at all.
+//
+// While the link to a node is cut, the messages that may be overtaken (MayStream) go by a third node. Two
+// leaders that cannot reach each other can then still end a transaction, and free its keys.
 
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -35,12 +39,19 @@ class TxnPost {
     size_t size_bytes = 0;  // incoming: the whole size; outgoing: the bytes sent so far
     MonoUs taken_at{};
   };
-  void FlushTo(NodeId to, std::deque<Carried>* queue, MonoUs now);
+  using Queues = std::map<NodeId, std::deque<Carried>>;  // by receiver
+  // A node that this one is connected to. Where there are several they take turns, since their links
+  // may be cut too.
+  std::optional<NodeId> ThirdNode(NodeId to, MonoUs now) const;
+  // `via`: the receiver, or a third node.
+  void FlushTo(NodeId to, NodeId via, std::deque<Carried>* queue, MonoUs now);
+  void ReceiveMessages(NodeId from, std::string_view messages);
   void Deliver(NodeId from, uint64_t shard, std::string bytes);
 
   DriverContext* context_;
   uint64_t last_serial_ = 0;
-  std::map<NodeId, std::deque<Carried>> leaving_;
+  Queues leaving_;
+  Queues detouring_;
   std::map<NodeId, Carried> partial_;
 };
 

@@ -17,6 +17,9 @@ namespace torc::cluster {
 
 // The first byte of a frame of txn_post.h.
 inline constexpr char kTxnFrameKind = 20;
+// Such a frame on its way to a third node, and from there to its receiver.
+inline constexpr char kTxnDetourKind = 26;
+inline constexpr char kTxnDetouredKind = 27;
 
 // A message for the subscribers of a channel, on whatever node they are.
 std::string EncodeMessage(std::string_view channel, std::string_view message);
