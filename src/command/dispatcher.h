@@ -72,7 +72,7 @@ class Dispatcher final : public NewKeyListener {
   // commands.
   void AnnounceScript(const CommandContext& context);
 
-  // --- Long commands: dispatcher_yield.cc
+  // --- Long commands: yield/dispatcher_yield.cc
   // Lets others run for one round while these keys are locked; returns the time when it is over. What
   // the command has changed so far must be invisible.
   int64_t LetOthersRun(CommandContext& context, const LockedKeys& locked,

@@ -58,9 +58,9 @@ uint64_t Attempt::Add(PartitionId partition, Step step, LockRequest locks, std::
   TORC_CHECK(party.then != TxnMessage::Then::kPrepare, "no step follows the last");
   if (party.next.steps.empty()) unsent_.push_back(partition);
   parts_.known->Add(partition, locks);
-  for (auto& [key, mode] : locks.keys) {
-    party.next.locks.keys.emplace_back(std::move(key), mode);
-    party.may_write |= mode == LockMode::kExclusive;
+  for (auto& lock : locks.keys) {
+    party.may_write |= lock.second == LockMode::kExclusive;
+    party.next.locks.keys.push_back(std::move(lock));
   }
   party.next.locks.whole = std::max(party.next.locks.whole, locks.whole);
   party.may_write |= locks.whole == LockMode::kExclusive;
