@@ -640,6 +640,13 @@ class FullMemory(StandaloneTest):
         self.assertEqual(self.c.call("MGET", *KEYS), [key.encode() for key in KEYS])
         self.assertEqual(self.c.call("DEL", *KEYS), len(KEYS))
 
+    def test_a_script_s_first_write_is_refused_when_memory_is_full(self):
+        self.addCleanup(self.a.call, "CONFIG", "SET", "maxmemory", 0)
+        self.a.call("CONFIG", "SET", "maxmemory", "100kb")
+        for link in self.all:
+            self.refused(link, "^OOM", "EVAL", "for _, key in ipairs(KEYS) do redis.call('SET', key, 1) end", 8, *KEYS[:8])
+        self.assertEqual(self.c.call("DBSIZE"), 0)
+
 
 class Failover(StandaloneTest):
     def restart(self, node, how=signal.SIGKILL):

@@ -117,7 +117,8 @@ class Locks(Traps):
         self.hold(self.a, "GET", "held")
         self.b.call("CONFIG", "SET", "maxmemory-policy", "allkeys-random", "maxmemory", 1)
         self.until(lambda: self.b.call("GET", "{held}other") is None)
-        self.b.call("CONFIG", "SET", "maxmemory", 0)
+        # Without the policy, the other nodes' last demands for room would evict for a moment more.
+        self.b.call("CONFIG", "SET", "maxmemory", 0, "maxmemory-policy", "noeviction")
         self.let_go()
         self.assertEqual([self.a.read(), self.b.call("GET", "held")], [b"value+", b"value+"])
 

@@ -61,7 +61,7 @@ ScriptRun::ScriptRun(Scripting* scripting, CommandContext* context, Session* ses
       keys_(keys),
       began_ns_(context->services.dispatcher->command_began_ns()),
       is_trial_(context->is_trial),
-      memory_full_(memory_full) {
+      memory_full_(memory_full && remote_ == nullptr) {
   Session& caller = context->session;
   session_->id = caller.id;
   session_->db = caller.db;

@@ -36,7 +36,7 @@ class ScriptRun {
   static void OnInstructions(lua_State* lua, lua_Debug* where);
 
   // All must outlive the run. `keys` is what the caller declared;
-  // `memory_full`: as it was when the script began.
+  // `memory_full`: as it was when the script began. A call that goes to a leader is judged there.
   ScriptRun(Scripting* scripting, CommandContext* context, Session* session,
             const ScriptIdentity& identity, Argv keys, bool memory_full);
   ~ScriptRun();
