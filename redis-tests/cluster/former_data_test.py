@@ -174,6 +174,8 @@ def compare(binary, folder):
             shutil.copytree(os.path.join(folder, "clusterdir"), os.path.join(node.folder, "clusterdir"))
         cluster.start()
         cluster.wait_ok()
+        # Until the node has published its new release, it has the features of its folder's version.
+        await_that(lambda: node.figures()["cluster_version"] != "1", cluster.logs)
         if is_available:
             shown = [shown_available(Link(node.port), held)]
             node.kill()  # once more, from what the start has converted

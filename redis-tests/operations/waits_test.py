@@ -16,6 +16,9 @@ from shortcuts_test import Shortcuts  # noqa: E402
 
 
 class Waits(Shortcuts):
+    # A command from another thread does not wait for an old lock: it is sent back.
+    threads = (1, 1, 1)
+
     def named(self, port):
         link = self.link(port)
         link.socket.settimeout(60)
