@@ -12,7 +12,8 @@ namespace {
 
 // More than a round trip across the Earth takes.
 constexpr int64_t kRemoteUs = 500'000;
-constexpr int64_t kNotRemoteUs = 350'000;
+// A first ping includes the connecting, so a far site may look remote at its start and must get back.
+constexpr int64_t kNotRemoteUs = 450'000;
 
 }  // namespace
 
