@@ -156,6 +156,7 @@ TEST_CASE("a node below the lowest version is refused, and both know why") {
     newer.heard.clear();
   }
   newer.bus.SetVersionMin(kVersionWithShards);
+  older.SendTo(newer, "too late");
   CHECK(on.RunUntil({&older, &newer}, [&] {
     if (older.bus.WaitingBytes(newer.id) == 0) older.SendTo(newer, "too late");
     return older.bus.counters().refusals(BusRefusal::kVersion) > 0 &&

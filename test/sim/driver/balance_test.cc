@@ -35,7 +35,8 @@ struct Loaded : Simulation {
       const std::string key = "load" + std::to_string(i);
       keys[PartitionOf(KeySlot(key), static_cast<int>(keys.size())).value()] = key;
     }
-    clients.Start(2, {.think_us_max = 400'000});
+    // They use `port`, where a moved lead does save work.
+    if (!entry.has_value()) clients.Start(2, {.think_us_max = 400'000});
     Shift(0);
     Read();
   }
@@ -126,12 +127,15 @@ TEST_CASE_FIXTURE(Quiet,
 }
 
 TEST_CASE_FIXTURE(Quiet, "a node keeps the leads that only its own standalone clients use") {
-  Loaded it(1, {.machines = 3, .partitions = 12}, 0);
-  const double before = it.Busiest();
-  CHECK(before > 1.4);
-  it.world.RunFor(15'000'000);
-  CHECK(it.Busiest() >= before);
-  CHECK(it.error_count == 0);
+  for (uint64_t seed = 1; seed <= SeedCount(5); ++seed) {
+    CAPTURE(seed);
+    Loaded it(seed, {.machines = 3, .partitions = 12}, 0);
+    const double before = it.Busiest();
+    CHECK(before > 1.4);
+    it.world.RunFor(15'000'000);
+    CHECK(it.Busiest() >= before);
+    CHECK(it.error_count == 0);
+  }
 }
 
 TEST_CASE_FIXTURE(Quiet, "under faults the balancer goes on, and loses no write") {

@@ -29,7 +29,7 @@ DriverResult Play(Workload workload, uint64_t usual_seed_count) {
 }
 
 TEST_CASE_FIXTURE(Quiet, "the shipped driver breaks no rule under random faults") {
-  const DriverResult sum = Play(Workload::kOneSlot, 3);
+  const DriverResult sum = Play(Workload::kOneSlot, 8);
   CHECK(sum.operations_ok > sum.operations / 2);
 }
 
