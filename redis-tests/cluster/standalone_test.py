@@ -680,7 +680,7 @@ class Failover(StandaloneTest):
         self.a.call("MSET", *[word for key in KEYS[::2] for word in (key, 1)])
         node = self.cluster.nodes[1]
         led = [range(first, last + 1) for first, last, leader, *_ in node.call("CLUSTER", "SLOTS") if leader[1] == node.port]
-        changes = [key for key in KEYS if any(node.call("CLUSTER", "KEYSLOT", key) in slots for slots in led)][:4]
+        changes = [key for key in KEYS if any(slot_of(key) in slots for slots in led)][:4]
         before, away, expired, untouched = watchers = [self.link(self.cluster.nodes[0]) for _ in range(4)]
         self.a.call("SET", changes[2], 1, "PX", 700)
         for watcher, key in zip(watchers, changes):

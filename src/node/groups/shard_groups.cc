@@ -252,6 +252,7 @@ void ShardGroups::Handle(ToShard& message) {
     case ToShard::Kind::kUndoAfter:
       TORC_CHECK(!group.leading, "nothing is taken back while the shard leads");
       state_.saver.GiveUp(partition);
+      if (message.number < group.proposed) group.ForgetHandedInterests();
       if (IsPlanted(DriverBug::kUndoSkipped)) return group.tail.Commit(UINT64_MAX, &copies);
       if (message.committed_parts > 0)
         group.units = AssembleFirst(group.tail.OldestParts(), message.committed_parts);

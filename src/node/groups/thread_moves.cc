@@ -113,6 +113,7 @@ void ThreadMoves::Switch(PartitionId partition, ShardGroups& target) {
   LocalGroup& old_group = from.groups[partition.value()];
   LocalGroup& new_group = to.groups[partition.value()];
   new_group.handed_interests = groups_->transactions_.participant().InterestsToHand(partition);
+  old_group.ForgetHandedInterests();
   to.copies().partitions().PutPartition(partition, groups_->StopServing(partition));
   if (const KeyspaceTier* const tier = from.copies().tier()) tier->reads().VoidJobs();
   from.copy_reads.SetCurrent(partition, CopyReads::kNoCopy);

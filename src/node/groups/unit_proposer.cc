@@ -137,6 +137,7 @@ void UnitProposer::Propose(PartitionId partition, UnitEncoder* unit,
   ShardState& shard = state_->Of(partition);
   LocalGroup& group = state_->GroupOf(partition);
   TORC_CHECK(group.leading, "only a primary changes keys");
+  group.ForgetHandedInterests();
   const auto propose = [&](SharedBytes payload) {
     group.proposed = ++shard.last_number;
     shard.outgoing.push_back(

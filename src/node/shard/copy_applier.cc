@@ -43,7 +43,7 @@ void CopyApplier::Install(PartitionId partition, LoadedPartition* loaded) {
   // Uncommitted units are dropped together with the data they changed.
   group.tail.Commit(UINT64_MAX, &copies);
   group.units = loaded == nullptr ? UnitAssembly() : std::move(loaded->units());
-  group.handed_interests = std::string();
+  group.ForgetHandedInterests();
   copies.partitions().DropPartition(copies.partitions().TakePartition(partition));
   if (loaded != nullptr) copies.partitions().PutPartition(partition, loaded->Take());
   state_->parts.shared_state->copy_faults.Remove(partition, CopyFaults::kAll);
@@ -54,7 +54,7 @@ void CopyApplier::Install(PartitionId partition, LoadedPartition* loaded) {
 void CopyApplier::Apply(PartitionId partition, SharedBytes payload) {
   if (state_->saver.busy()) state_->saver.GiveUp(partition);
   LocalGroup& group = state_->GroupOf(partition);
-  if (!group.handed_interests.empty()) std::string().swap(group.handed_interests);
+  group.ForgetHandedInterests();
   UnitAssembly& assembly = group.units;
   const std::optional<std::string_view> unit = assembly.Add(payload);
   if (!unit.has_value() || *unit == kUnitWithoutEffects) return;

@@ -85,7 +85,12 @@ struct LocalGroup {
   LogIndex committed_index;  // of that unit, if it is of this term; else 0
   GroupTail tail;
   UnitAssembly units;
-  std::string handed_interests;  // copies only: from the last unit, if any (txn/key_interests.h)
+  std::string handed_interests;  // from the last unit, if any (txn/key_interests.h)
+
+  // The keys are no longer as the last unit left them.
+  void ForgetHandedInterests() {
+    if (!handed_interests.empty()) std::string().swap(handed_interests);
+  }
 };
 
 struct ShardState {

@@ -5,8 +5,8 @@
 // An interest ends with the term, or when its client's node has been silent for a while.
 //
 // Watches that hold, and the order of waiters, outlive a hand-over: the leader's last unit lists them.
-// A replica keeps that list until it applies another unit, so one that begins to lead with it has the
-// keys as they were then.
+// Every replica, the leader's too, keeps that list until another unit comes or one is undone. So one that
+// begins to lead with it has the keys as they were then.
 
 #include <list>
 #include <map>

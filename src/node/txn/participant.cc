@@ -314,9 +314,11 @@ void Participant::Unlock(const Name& name) {
 }
 
 void Participant::HandOver(PartitionId partition) {
-  const std::string handed = interests_.InterestsToHand(partition);
+  std::string handed = interests_.InterestsToHand(partition);
   if (handed.empty()) return;
   store_.LogHandedInterests(partition, handed);
+  // The lead may come back before anybody else has served.
+  state().GroupOf(partition).handed_interests = std::move(handed);
   // No client's reply is to wait for it.
   state().touched.EraseIf([=](PartitionId touched) { return touched == partition; });
 }

@@ -23,11 +23,14 @@ struct Waits : Simulation {
     AwaitSettled();
   }
 
+  std::optional<size_t> LeaderOfKey(const std::string& key) const {
+    const PartitionId partition =
+        PartitionOf(KeySlot(key), static_cast<int>(world.options.partitions));
+    return LeaderOf(world, GroupId(partition.value()));
+  }
   std::string KeyLedBy(size_t machine) const {
     for (std::string key = "k";; key += 'k') {
-      const PartitionId partition =
-          PartitionOf(KeySlot(key), static_cast<int>(world.options.partitions));
-      if (LeaderOf(world, GroupId(partition.value())) == machine) return key;
+      if (LeaderOfKey(key) == machine) return key;
     }
   }
   // Returns the reply's text, and sets waited_us.
@@ -80,6 +83,36 @@ TEST_CASE_FIXTURE(Quiet, "a node that returns fenced gets its leads back without
     it.world.RunFor(50'000);
   }
   CHECK(it.KeyLedBy(1) == key);
+}
+
+TEST_CASE_FIXTURE(Quiet, "a watch outlives a hand-over after which the same node leads again") {
+  int come_back_count = 0;
+  for (size_t returner = 0; returner < 3; ++returner) {
+    CAPTURE(returner);
+    Waits it;
+    const std::string key = it.KeyLedBy(returner);
+    it.cluster.Kill(returner, 3'000'000);
+    it.world.RunFor(2'500'000);
+    const size_t stand_in = it.LeaderOfKey(key).value();
+    Replies replies;
+    REQUIRE(Call(&it.world, stand_in,
+                 {.commands = {{"WATCH", key}, {"MULTI"}, {"INCR", key}, {"EXEC"}},
+                  .answer = [&](Replies got) { replies = std::move(got); },
+                  .is_standalone = true,
+                  .think_us = 8'000'000}));
+    for (const SimTime end = it.world.now() + 4'000'000; it.LeaderOfKey(key) == stand_in;) {
+      REQUIRE(it.world.now() < end);
+      it.world.RunFor(20);
+    }
+    // It was to lead next, and has served nothing.
+    it.cluster.Kill(returner, DriverCluster::kForGood);
+    it.cluster.Suspend(3 - returner - stand_in, 1'500'000);
+    it.world.RunFor(9'000'000);
+    if (it.LeaderOfKey(key) == stand_in) ++come_back_count;
+    REQUIRE(replies.size() == 4);
+    CHECK(it.Ask(stand_in, {"GET", key}) == "1");
+  }
+  CHECK(come_back_count > 0);
 }
 
 TEST_CASE_FIXTURE(Quiet, "a cluster that nobody uses comes to rest, and still fails over") {
