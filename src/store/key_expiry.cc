@@ -103,7 +103,8 @@ size_t KeyExpiry::SweepTable(DbIndex db, PartitionId partition, UnixMs now, size
     keyspace_->graveyard_.Discard(entry);
     ++removed;
   };
-  while (*budget > 0 && table.least_rank() < static_cast<uint64_t>(now.value())) {
+  while (*budget > 0 && table.least_rank() < static_cast<uint64_t>(now.value()) &&
+         !Spares(partition)) {
     const size_t visited = table.VisitLowest(*budget, decide, drop);
     *budget -= std::min(*budget, std::max<size_t>(visited, 1));
   }
@@ -133,10 +134,12 @@ int64_t KeyExpiry::SweepLagMs(UnixMs now) const {
   int64_t lag_ms = 0;
   for (const auto& database : keyspace_->databases_) {
     if (database == nullptr || !HasDeadlines(*database)) continue;
-    for (const EntryTable& table : database->tables) {
-      const uint64_t rank = table.least_rank();
+    for (size_t i = 0; i < database->tables.size(); ++i) {
+      const uint64_t rank = database->tables[i].least_rank();
       if (rank == kNoRank) continue;
-      lag_ms = std::max(lag_ms, now.value() - static_cast<int64_t>(rank));
+      const int64_t table_lag_ms = now.value() - static_cast<int64_t>(rank);
+      if (table_lag_ms > lag_ms && !Spares(PartitionId(static_cast<uint16_t>(i))))
+        lag_ms = table_lag_ms;
     }
   }
   return lag_ms;

@@ -6,7 +6,9 @@
 // that deadline passes, the sweep visits the segment, removes its expired entries, and ranks it
 // again by the remaining ones.
 
+#include <functional>
 #include <string_view>
+#include <utility>
 
 #include "store/database.h"
 
@@ -18,11 +20,14 @@ class KeyExpiry {
 
   // Removes due keys, looking at no more than about `entries_max`; returns how many it removed.
   size_t SweepExpired(UnixMs now, size_t entries_max);
-  // Milliseconds by which the oldest known deadline is overdue, or 0.
+  // Milliseconds by which the oldest known deadline is overdue, or 0. Spared partitions do not count.
   int64_t SweepLagMs(UnixMs now) const;
   // While suspended (CLIENT PAUSE), expired keys are hidden but not removed.
   void SuspendExpiry(bool suspended) { expiry_suspended_ = suspended; }
   bool is_suspended() const { return expiry_suspended_; }
+  // Sweeps, also those of the tier, pass over partitions for which `spares` is true at the moment.
+  void set_spared(std::function<bool(PartitionId)> spares) { spares_ = std::move(spares); }
+  bool Spares(PartitionId partition) const { return spares_ != nullptr && spares_(partition); }
 
   // For Keyspace. FindDue is the slow path of Find, for a key that has expired or has expired
   // parts.
@@ -38,6 +43,7 @@ class KeyExpiry {
   Keyspace* keyspace_;
   size_t sweep_next_ = 0;  // where the last sweep stopped: database × partition
   bool expiry_suspended_ = false;
+  std::function<bool(PartitionId)> spares_;
 };
 
 }  // namespace torc

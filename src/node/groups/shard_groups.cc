@@ -40,8 +40,10 @@ ShardGroups::ShardGroups(Parts parts)
   tracking->AddFeed(&copies_ear_);
   Eviction& eviction = state_.parts.shard->eviction();
   for (LocalGroup& group : state_.groups) group.tail.Attach(&eviction.budget(), &state_.window);
-  // Proposing an eviction during a hand-over would end the term early.
-  eviction.set_spared([this](PartitionId partition) { return state_.paused.Has(partition); });
+  // Proposing an eviction or an expiry during a hand-over would end the term early.
+  const auto is_paused = std::bind_front(&ShardGroups::IsPaused, this);
+  eviction.set_spared(is_paused);
+  state_.parts.shard->keyspace().expiry().set_spared(is_paused);
   state_.copy_shard->keyspace().expiry().SuspendExpiry(true);
   if (KeyspaceTier* const tier = state_.parts.shard->keyspace().tier()) {
     KeyspaceTier::Attach(
@@ -59,6 +61,7 @@ ShardGroups::ShardGroups(Parts parts)
 ShardGroups::~ShardGroups() {
   state_.parts.shard->RemoveBackground(this);
   state_.parts.shard->eviction().set_spared(nullptr);
+  state_.parts.shard->keyspace().expiry().set_spared(nullptr);
   state_.parts.shard->eviction().set_others(nullptr);
   state_.parts.shard->services().cluster = nullptr;
   state_.parts.shard->services().cluster_version = nullptr;

@@ -126,6 +126,7 @@ void ColdReads::FinishExpiry(ColdJob* job) {
   const PartitionTable* const table = TableAt(job->place);
   if (table == nullptr || !job->status.ok() || job->began < void_before_) return;
   if (keyspace.expiry().is_suspended() && !tier_->is_of_available()) return;
+  if (keyspace.expiry().Spares(job->place.partition)) return;
   int64_t earliest_ms = job->earliest_ms;
   bool is_stuck = false;
   for (ColdJob::Item& item : job->items) {

@@ -47,6 +47,22 @@ TEST_CASE("an expired key is never answered, swept or not") {
   CHECK(engine.Run("TTL k") == "-1");
 }
 
+TEST_CASE("the sweep passes over a spared partition, and does not count it as work") {
+  EngineHarness engine;
+  engine.Run("SET a v PX 10");
+  engine.Run("SET b v PX 10");
+  const PartitionId spared = engine.keyspace().Ref("a").partition;
+  REQUIRE(engine.keyspace().Ref("b").partition != spared);
+  engine.keyspace().expiry().set_spared([=](PartitionId partition) { return partition == spared; });
+  engine.AdvanceMs(1000);
+  engine.Tick();
+  CHECK(engine.keyspace().stats().expired_keys == 1);
+  CHECK(engine.keyspace().expiry().SweepLagMs(engine.shard().now()) == 0);
+  engine.keyspace().expiry().set_spared(nullptr);
+  engine.Tick();
+  CHECK(engine.keyspace().stats().expired_keys == 2);
+}
+
 TEST_CASE("the sweep removes keys nobody asks for, in every database") {
   EngineHarness engine;
   for (int i = 0; i < 500; ++i) engine.Run("SET a" + std::to_string(i) + " v PX 10");
