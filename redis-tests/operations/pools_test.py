@@ -88,6 +88,22 @@ class Pools(PoolCase):
         link.call("SELECT", 0)
         self.assertEqual(link.call("DBSIZE"), number)
 
+    def test_a_cache_with_a_floor_takes_writes_on_every_node_although_jobs_fill_all_memory(self):
+        ports = self.start_cluster("maxmemory 32mb", "cluster-balance-min-cpu 100", "pool cache db 1 policy allkeys-lru min 10%")
+        link = self.link(ports[0])
+        with self.assertRaisesRegex(ReplyError, "^OOM"):
+            for number in range(4000):
+                link.call("SET", f"job:{number}", "v" * 10_000)
+        for node in self.cluster.nodes:
+            node.call("CONFIG", "SET", "maxmemory", "24mb")
+        link.call("SELECT", 1)
+        for page in range(3000):
+            self.assertEqual(link.call("SET", f"page:{page}", "v" * 10_000), "OK")
+        self.assertGreater(link.call("DBSIZE"), 0)
+        self.assertLess(link.call("DBSIZE") * 10_000, 0.1 * 32 * MB)
+        link.call("SELECT", 0)
+        self.assertEqual(link.call("DBSIZE"), number)
+
     def test_with_a_tier_a_ceiling_spills_and_only_the_cache_is_evicted(self):
         node = self.single("threads 2", "maxmemory 32mb", "maxdisk 64mb", "pool cache prefix page: policy allkeys-lru max 2mb")
         link = self.link(node.port)

@@ -314,7 +314,14 @@ bool Eviction::MakeRoomIn(PoolId pool, size_t wanted_bytes) {
   constexpr int kEvictionsMax = 1000;
   const int64_t& bytes = keyspace_->pools().all()[pool].own.bytes;
   const int64_t target = bytes - static_cast<int64_t>(wanted_bytes);
-  if (target < 0 || keyspace_->tier() != nullptr) return false;
+  if (keyspace_->tier() != nullptr) return false;
+  // Other shards may hold all of the floor. This one then needs a first key to replace.
+  if (target < 0) {
+    constexpr int64_t kFirstKeysInFloor = 64;
+    const EvictionPolicy policy = pool_limits_.PolicyOf(pool);
+    return !suspended_ && MayEvictUnder(policy, false) &&
+           static_cast<int64_t>(wanted_bytes) <= pool_limits_.FloorBytes(pool) / kFirstKeysInFloor;
+  }
   for (int i = 0; i < kEvictionsMax && bytes > target; ++i) {
     const int64_t before = bytes;
     if (!EvictOneOf(pool)) return false;
