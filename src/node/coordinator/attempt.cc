@@ -78,8 +78,17 @@ void Attempt::AddForNode(NodeId node, Step step, Wait wait, std::string* answer)
 
 void Attempt::AddYield() {
   NoteProgress();
-  AddForNode(NodeId(parts_.link->state().cluster_map.own_id), {.op = Step::Op::kSearch},
-             Wait::kUntilSuspected, &yield_answer_);
+  const ShardState& state = parts_.link->state();
+  const ShardAddress self{NodeId(state.cluster_map.own_id),
+                          static_cast<uint32_t>(state.parts.shard->index())};
+  // The shard reads what it has sent to itself only in its next turn.
+  node_calls_.emplace(++last_serial_, NodeCall{.node = self.node,
+                                               .wait = Wait::kUntilSilent,
+                                               .answer = nullptr,
+                                               .step = {},
+                                               .sent_at = parts_.link->now()});
+  parts_.link->Send(
+      self, {.kind = TxnMessage::Kind::kNodeAnswer, .id = parts_.id, .serial = last_serial_});
 }
 
 void Attempt::AddForOwner(int slot, Step step, std::string* answer) {
@@ -378,11 +387,11 @@ void Attempt::Release(PartitionId partition, Party* party) {
 }
 
 void Attempt::Abort() {
-  for (auto& [partition, party] : parties_) Release(partition, &party);
+  if (state_ <= State::kRunning) Fail(State::kAborted);
 }
 
 void Attempt::Fail(State why) {
-  Abort();
+  for (auto& [partition, party] : parties_) Release(partition, &party);
   state_ = why;
 }
 

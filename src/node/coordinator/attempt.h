@@ -46,6 +46,7 @@ class Attempt {
     kTooLarge,
     kUnreadable,
     kNodeSilent,
+    kAborted,  // by its owner
   };
   // What ends the wait for a node's answer. Each includes those behind it.
   enum class Wait : uint8_t { kUntilSilent, kUntilSuspected, kUntilFailed };
@@ -73,8 +74,7 @@ class Attempt {
   void AddForNode(NodeId node, Step step, Wait wait, std::string* answer);
   // An idempotent step on available keys of that slot. If its node fails, another owner gets it.
   void AddForOwner(int slot, Step step, std::string* answer);
-  // A step that does nothing, so that others are served before the attempt is idle again. It counts as
-  // progress.
+  // Others are served before the attempt is idle again. It counts as progress.
   void AddYield();
   // The step's effects do not count.
   void Void(PartitionId partition, uint64_t number);
@@ -85,7 +85,7 @@ class Attempt {
   void Send(bool is_last);
   void Commit();
 
-  // Not once it is deciding.
+  // Gives its locks back. Does nothing once it is deciding, or has ended.
   void Abort();
   void Receive(TxnMessage&& message);
   // Keeps locks alive, and notices what will not be answered.
@@ -158,7 +158,6 @@ class Attempt {
   std::optional<PartitionId> early_primary_;  // the others' last steps wait for its answer
   std::vector<TxnPart> prepared_;
   MonoUs decided_at_;
-  std::string yield_answer_;
 };
 
 }  // namespace torc::cluster

@@ -170,7 +170,7 @@ void CoordinatedCommand::BeginIn(Attempt* attempt) {
 }
 
 void CoordinatedCommand::EndAttempt() {
-  if (attempt_ != nullptr && attempt_->state() <= Attempt::State::kRunning) attempt_->Abort();
+  if (attempt_ != nullptr) attempt_->Abort();
   program_.reset();
   attempt_.reset();
 }

@@ -164,7 +164,6 @@ bool RefusesAsStale(TxnLink* link, const TxnMessage& call) {
 bool NodeCallNeedsAll(const TxnMessage& message) {
   return message.kind > TxnMessage::Kind::kEvents ||
          std::ranges::any_of(message.steps, [](const Step& step) {
-           if (step.op == Step::Op::kSearch) return !step.args.empty();
            return step.op != Step::Op::kPublish && step.op != Step::Op::kCountReceivers;
          });
 }

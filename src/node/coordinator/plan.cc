@@ -13,7 +13,9 @@ Stage::Stage(const Parts& parts, Call* call)
 
 Stage::~Stage() {
   if (uses_scratch_) parts_.scratch->End();
-  TORC_CHECK(call_->reply.has_value() == added_.empty(), "a stage replies or asks");
+  TORC_CHECK(call_->reply.has_value() == (added_.empty() && !yields_),
+             "a stage replies, asks or yields");
+  if (yields_) parts_.attempt->AddYield();
   ++call_->stage;
   call_->answers.assign(added_.size(), {});
   for (size_t i = 0; i < added_.size(); ++i) {

@@ -103,11 +103,8 @@ class Stage {
   // kAll does not wait for a suspected node.
   enum class Nodes : uint8_t { kThis, kAll, kAllThatAnswer, kAllButFailed };
   void OnNodes(Nodes nodes, Step::Op op, Words args);
-  // A step that does nothing, so that others are served before the next stage of long work.
-  void Yield() {
-    NoteProgress();
-    OnNodes(Nodes::kThis, Step::Op::kSearch, {});
-  }
+  // In place of steps: others are served before the next stage of long work.
+  void Yield() { yields_ = true; }
   // No step follows those of this stage.
   void IsLast() { call_->is_last_stage = true; }
   void NoteProgress() { parts_.attempt->NoteProgress(); }
@@ -151,6 +148,7 @@ class Stage {
   std::vector<std::string_view> argv_;
   std::vector<std::string> answers_;
   std::vector<Added> added_;
+  bool yields_ = false;
   bool uses_scratch_ = false;
   std::optional<bool> has_available_keys_;
 };

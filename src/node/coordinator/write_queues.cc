@@ -56,7 +56,7 @@ void WriteQueue::BeginAttempt() {
 }
 
 void WriteQueue::EndAttempt() {
-  if (attempt_->state() <= Attempt::State::kRunning) attempt_->Abort();
+  attempt_->Abort();
   attempt_.reset();
 }
 
@@ -126,7 +126,11 @@ std::optional<WriteQueue::Next> WriteQueue::AdvanceWrites(MonoUs now) {
     has_asked |= progress == Progress::kAsksLast;
     if (!has_asked) done_count_ = i + 1;
   }
-  has_asked ? attempt_->Send(true) : attempt_->Commit();
+  if (has_asked) {
+    attempt_->Send(true);
+  } else {
+    attempt_->Commit();
+  }
   return std::nullopt;
 }
 

@@ -38,7 +38,7 @@ void AddServedPartitions(ShardState& shard, const PartitionSet& wanted, AskedPar
 }  // namespace
 
 std::string AnswerSearchOfNode(ShardState* state, const Step& step) {
-  if (step.args.empty()) return {};
+  if (step.args.size() < 2) return {};  // malformed
   if (step.args.size() == 2)
     return AnswerCursorRequest(state->parts.shard->services(), step.args[1]);
   const size_t count = state->groups.size();
