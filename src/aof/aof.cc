@@ -167,7 +167,7 @@ void Aof::ReleaseOrDrop(bool complete) {
 }
 
 void Aof::WakeWriters() {
-  for (LoggedShard* shard : *parts_.logged_shards) shard->WakeParked({WaitCause::kLog});
+  parts_.shard->services().process->server->WakeParked(WaitCause::kLog);
 }
 
 bool Aof::LoadSlice() {

@@ -5,8 +5,6 @@
 
 #include "aof/shard_aof.h"
 
-#include "command/wait_cause.h"
-
 namespace torc {
 
 class LoggedShard {
@@ -19,8 +17,6 @@ class LoggedShard {
   virtual void ReleaseHeld() = 0;
   // Clients whose replies wait for the disk are disconnected: it will never take what they wrote.
   virtual void DropHeld() = 0;
-  // The commands that are parked for these causes are tried again.
-  virtual void WakeParked(WaitCauses causes) = 0;
 };
 
 }  // namespace torc

@@ -39,6 +39,13 @@ size_t PartitionSet::size() const {
   return count;
 }
 
+bool PartitionSet::Intersects(const PartitionSet& other) const {
+  for (size_t i = 0; i < words_.size(); ++i) {
+    if ((words_[i] & other.WordAt(i)) != 0) return true;
+  }
+  return false;
+}
+
 bool PartitionSet::Includes(const PartitionSet& other) const {
   for (size_t i = 0; i < other.words_.size(); ++i) {
     if ((other.words_[i] & ~WordAt(i)) != 0) return false;

@@ -59,6 +59,10 @@ class PartitionSet {
   bool empty() const { return begin() == end(); }
   size_t size() const;
   bool Includes(const PartitionSet& other) const;
+  bool Intersects(const PartitionSet& other) const;
+  bool operator==(const PartitionSet& other) const {
+    return Includes(other) && other.Includes(*this);
+  }
   // A change of the set ends a walk.
   Iterator begin() const { return {words_.data(), words_.data() + words_.size()}; }
   Iterator end() const { return {words_.data() + words_.size(), words_.data() + words_.size()}; }

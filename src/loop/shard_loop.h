@@ -111,12 +111,14 @@ class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedSh
   void Yield() override;  // shard_loop_yield.cc
   bool stop_requested() const override;
 
+  // The commands that are parked for these causes are tried again.
+  void WakeParked(WaitCauses causes);
+
   // --- LoggedShard
   ShardAof& log() override { return log_; }
   void Wake() override { loop_->Wake(); }
   void ReleaseHeld() override;
   void DropHeld() override;
-  void WakeParked(WaitCauses causes) override;
 
  private:
   using Work = CommandBatch::Work;

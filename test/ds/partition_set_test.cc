@@ -39,6 +39,8 @@ TEST_CASE("a set of partitions agrees with std::set") {
       REQUIRE(sets[which].size() == models[which].size());
       REQUIRE(sets[which].empty() == models[which].empty());
       REQUIRE(sets[0].Includes(sets[1]) == std::ranges::includes(models[0], models[1]));
+      REQUIRE((sets[0] == sets[1]) == (models[0] == models[1]));
+      REQUIRE(sets[0].Intersects(sets[1]) == !(sets[0] & sets[1]).empty());
     }
     CHECK(MembersOf(PartitionSet::FromBytes(sets[0].ToBytes(count), count)) == models[0]);
     PartitionModel both;

@@ -61,7 +61,7 @@ void TxnPost::FlushTo(NodeId to, NodeId via, std::deque<Carried>* queue, MonoUs 
   std::string frame;
   for (size_t unsent_bytes = context_->bus->WaitingBytes(via);
        !queue->empty() && unsent_bytes < kTxnUnsentBytesMax; unsent_bytes += frame.size()) {
-    via == to ? frame.assign(1, kTxnFrameKind) : frame.assign(DetourHead(kTxnDetourKind, to));
+    frame.assign(via == to ? std::string(1, kTxnFrameKind) : DetourHead(kTxnDetourKind, to));
     ByteWriter writer(&frame);
     while (!queue->empty() && frame.size() < kTxnFrameBytes) {
       Carried& first = queue->front();

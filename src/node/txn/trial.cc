@@ -83,10 +83,8 @@ void Trial::KeepKeys() {
 }
 
 void Trial::LoadAllKept() {
-  while (kept_ != nullptr && !kept_->entries().empty()) {
-    const Scratch::Key key = kept_->entries().begin()->first;
-    Load(key.first, key.second);
-  }
+  if (kept_ == nullptr) return;
+  for (const Scratch::Key& key : kept_->Keys()) Load(key.first, key.second);
 }
 
 std::optional<DbIndex> Trial::SourceOf(DbIndex db) const {

@@ -7,6 +7,7 @@
 #include <map>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "node/txn/scratch.h"
 #include "store/undo_copies.h"
@@ -27,10 +28,14 @@ class TriedKeys {
 
   // How many effects the keys have behind them.
   size_t effect_count() const { return effect_count_; }
-  // A null entry: the key does not exist.
-  const std::map<Scratch::Key, Entry*>& entries() const { return entries_; }
+  std::vector<Scratch::Key> Keys() const {
+    std::vector<Scratch::Key> keys;
+    keys.reserve(entries_.size());
+    for (const auto& [key, entry] : entries_) keys.push_back(key);
+    return keys;
+  }
 
-  // Hands over the key's entry; nothing if the key is not among these.
+  // Hands over the key's entry, null if the key does not exist; nothing if the key is not among these.
   std::optional<Entry*> Take(const Scratch::Key& key) {
     const auto taken = entries_.extract(key);
     return taken.empty() ? std::nullopt : std::optional(taken.mapped());

@@ -28,8 +28,7 @@ AnswerPiece DecodeAnswerPiece(std::string sent, size_t partition_count) {
 }
 
 bool AreOfOneAnswer(const AnswerPiece& one, const AnswerPiece& other) {
-  return one.run == other.run && one.partitions.Includes(other.partitions) &&
-         other.partitions.Includes(one.partitions);
+  return one.run == other.run && one.partitions == other.partitions;
 }
 
 }  // namespace

@@ -128,8 +128,7 @@ bool DeleteDocuments(CommandContext& context, const IndexSpec& spec) {
     context.reply.Error("ERR In a cluster FT.DROPINDEX DD cannot be part of a transaction");
     return false;
   }
-  const PartitionSet all =
-      PartitionSet::All(static_cast<size_t>(context.services.process->dataset->partition_count()));
+  const PartitionSet all = AllPartitionsOf(context.services);
   const auto shards = Indexes::Of(context.services)
                           .CatchUp(context.services, spec, all, Indexes::Patience::kToTheEnd);
   if (!shards.ok()) {

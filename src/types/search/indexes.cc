@@ -308,7 +308,7 @@ StatusOr<std::unique_ptr<QueryJob>> Indexes::NewJob(const Services& services,
 std::vector<ShardIndexes*> Indexes::ShardsOf(const PartitionSet& mask) const {
   std::vector<ShardIndexes*> shards;
   for (const auto& shard : shards_) {
-    if (!(shard->partitions() & mask).empty()) shards.push_back(shard.get());
+    if (shard->partitions().Intersects(mask)) shards.push_back(shard.get());
   }
   return shards;
 }

@@ -27,6 +27,10 @@
 
 namespace torc {
 
+inline PartitionSet AllPartitionsOf(const Services& services) {
+  return PartitionSet::All(static_cast<size_t>(services.process->dataset->partition_count()));
+}
+
 class Indexes final : public IndexControl {
  public:
   static constexpr size_t kIndexesMax = 1024;

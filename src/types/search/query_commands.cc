@@ -14,10 +14,6 @@
 namespace torc {
 namespace {
 
-PartitionSet AllPartitionsOf(const Services& services) {
-  return PartitionSet::All(static_cast<size_t>(services.process->dataset->partition_count()));
-}
-
 QueryJobs::Key JobKeyOf(const Session& session) {
   return {QueryJobs::Key::Kind::kClient, session.id.value(), session.commands};
 }

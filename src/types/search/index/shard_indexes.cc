@@ -145,7 +145,9 @@ void ShardIndexes::FindTable(DbIndex db, Database& database, PartitionId partiti
 
 void ShardIndexes::FindTables(DbIndex db, const PartitionSet& partitions) {
   Database& database = databases_.at(db);
-  for (const PartitionId partition : partitions_& partitions) FindTable(db, database, partition);
+  for (const PartitionId partition : partitions_) {
+    if (partitions.Has(partition)) FindTable(db, database, partition);
+  }
 }
 
 bool ShardIndexes::IsScanned(ShardIndex& index, PartitionId partition, UnixMs now) {
