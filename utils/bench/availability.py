@@ -171,6 +171,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("server")
     parser.add_argument("--peer", help="Valkey 9 or later")
+    parser.add_argument("--only", metavar="NAME", help="of the caches, as the report names them")
     parser.add_argument("--events", type=int, default=60)
     parser.add_argument("--every", type=int, default=60, metavar="SECONDS")
     parser.add_argument("--kinds", nargs="+", choices=sorted(set(EVENTS)), default=EVENTS)
@@ -183,7 +184,10 @@ def main() -> None:
     if options.peer:
         caches["Valkey with Sentinel"] = SentinelCache(options.peer, options.megabytes * 3 // 2)
         caches["Valkey Cluster"] = ValkeyClusterCache(options.peer, options.megabytes // 2)
-    loads = {name: Load(cache, KEYS_PER_MEGABYTE * options.megabytes) for name, cache in caches.items()}
+    loads = {name: Load(cache, KEYS_PER_MEGABYTE * options.megabytes) for name, cache in caches.items()
+             if options.only in (None, name)}
+    if not loads:
+        parser.error(f"--only takes one of: {', '.join(caches)}")
     with contextlib.ExitStack() as stack, concurrent.futures.ThreadPoolExecutor() as threads:
         for name, load in loads.items():
             stack.callback(load.cache.stop)

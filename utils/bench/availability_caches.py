@@ -179,8 +179,12 @@ class SentinelCache(ValkeyCache):
         return [(0, LAST_SLOT, max(told(sentinel.port) for sentinel in self.sentinels)[1])]
 
     def hand_over(self, node: Node) -> None:
-        until(lambda: ask(self.sentinels[0].port, "SENTINEL", "FAILOVER", "cache", "COORDINATED"), "a failover")
-        until(lambda: all(b":%d," % node.port not in ask(one.port, "INFO", "sentinel") for one in self.sentinels), "its end")
+        """A failover that Sentinel gives up is asked for again, as an operator would. One under way refuses the request."""
+        def has_ended() -> bool:
+            if self.routes()[0][2] == node.port:
+                ask(self.sentinels[0].port, "SENTINEL", "FAILOVER", "cache", "COORDINATED")
+            return all(b":%d," % node.port not in ask(one.port, "INFO", "sentinel") for one in self.sentinels)
+        until(has_ended, "a failover's end")
 
     def take_back(self, node: Node) -> None:
         until(lambda: ask(node.port, "REPLICAOF", "127.0.0.1", self.routes()[0][2]), "a node's return")
