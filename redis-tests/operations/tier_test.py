@@ -136,7 +136,8 @@ class Tier(LinkedCase):
 
     def test_a_failover_begins_warm(self):
         link = self.start("maxdisk 1gb", "cluster-balance-min-cpu 100")
-        fill(link, KEYS, SIZE)
+        # Victims are sampled, so a few of the first keys outlast KEYS in memory. Those would never be loaded.
+        fill(link, range(2 * len(KEYS)), SIZE)
         hot = KEYS[:150]
         self.until(lambda: not wrong_keys(link, hot, SIZE)
                    and min(self.figure(node, "tier_loaded_keys") for node in self.nodes) > 0.95 * len(hot))
