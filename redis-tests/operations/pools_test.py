@@ -97,7 +97,7 @@ class Pools(PoolCase):
         for node in self.cluster.nodes:
             node.call("CONFIG", "SET", "maxmemory", "24mb")
         link.call("SELECT", 1)
-        for page in range(1000):
+        for page in range(3000):
             self.assertEqual(link.call("SET", f"page:{page}", "v" * 10_000), "OK")
         self.assertGreater(link.call("DBSIZE"), 0)
         self.assertLess(link.call("DBSIZE") * 10_000, 0.1 * 32 * MB)
