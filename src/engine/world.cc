@@ -86,7 +86,8 @@ void World::Return(size_t self) {
 void World::Lend(size_t self) {
   const std::atomic<uint32_t>& asked = seats_[self]->asked;
   uint32_t number = asked.load(std::memory_order_acquire);
-  while (number != 0) {
+  const uint64_t first_later_ticket = next_ticket_.load();
+  while (number != 0 && serving_.load() < first_later_ticket) {
     Grant();
     number = Await(asked, number);
   }

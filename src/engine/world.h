@@ -51,7 +51,8 @@ class World {
   bool IsAsked(size_t self) const {
     return seats_[self]->asked.load(std::memory_order_acquire) != 0;
   }
-  // Stands still until it is given back.
+  // Stands still until it is given back. It serves only tickets that are drawn already, so a coordinator
+  // that borrows again at once does not starve it.
   void Lend(size_t self);
   // Its thread ends: from now on it counts as lent to whoever asks.
   void Leave(size_t self);

@@ -7,6 +7,7 @@
 #include <memory>
 #include <semaphore>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "base/rng.h"
@@ -123,6 +124,33 @@ TEST_CASE("all shards want all shards: each gets them in turn") {
   arena.Run(25, AllShards);
   CHECK(arena.torn() == 0);
   CHECK(arena.sum() == arena.added());
+}
+
+TEST_CASE("a shard has a turn between two borrows of one coordinator") {
+  constexpr int kBorrows = 200;
+  std::counting_semaphore<> woken(0);
+  World world(2, false, [&woken](size_t) { woken.release(); });
+  std::atomic<bool> is_over = false;
+  int turns = 0;
+  std::thread lender([&] {
+    for (; !is_over; ++turns) {
+      world.BeginSleep(1);
+      if (!world.MayNotSleep(1)) woken.acquire();
+      world.EndSleep(1);
+      world.Lend(1);
+    }
+  });
+  int starved_count = 0;
+  for (int i = 0, turns_before = -1; i < kBorrows && world.TakesTurn(0); ++i) {
+    world.Borrow(0, world.all());
+    if (std::exchange(turns_before, turns) == turns) ++starved_count;
+    world.Return(0);
+  }
+  is_over = true;
+  woken.release();
+  lender.join();
+  CHECK(world.borrow_count() == kBorrows);
+  CHECK(starved_count == 0);
 }
 
 TEST_CASE("a shard whose thread has ended is lent at once") {
