@@ -81,11 +81,11 @@ KeySurvey::Mark KeySurvey::MarkNow() const {
           keyspace_->usage().data_bytes()};
 }
 
-// Where no command has touched a key, only the TTLs run down.
+// Where no key has changed since the survey began, only the TTLs run down.
 int64_t KeySurvey::LastsMs(const Mark& now) const {
   constexpr int64_t kBusyMs = 2000;
   constexpr int64_t kIdleMs = 30'000;
-  return now.events == mark_->events && now.bytes == mark_->bytes ? kIdleMs : kBusyMs;
+  return now.events == began_.events && now.bytes == began_.bytes ? kIdleMs : kBusyMs;
 }
 
 bool KeySurvey::IsNear(const Mark& then, const Mark& now) {
@@ -124,6 +124,7 @@ bool KeySurvey::Continue(size_t keys_max) {
     seen += count;
   }
   last_ = lap_->survey.Finish();
+  began_ = lap_->mark;
   mark_ = MarkNow();
   lap_.reset();
   return false;

@@ -94,7 +94,8 @@ class KeySurvey {
   UnixMs asked_at_{};
   bool is_renewed_ = false;  // last_ is of Work
   std::optional<Lap> lap_;
-  std::optional<Mark> mark_;  // at the end of last_
+  Mark began_;                // at the start of last_
+  std::optional<Mark> mark_;  // at its end
   SurveyedKeys last_;
 };
 
