@@ -261,6 +261,8 @@ class Fuzzing(Sandbox):
         self.assertIn("only: backup_file bad good", done.stdout)
 
 
+@unittest.skipUnless(all(os.path.exists(f"/usr/bin/{name}") for name in ("flake8", "mypy", "shellcheck")),
+                     "utils/check lint installs the linters")
 class Linters(Sandbox):
     def findings(self, files, exempt=""):
         """The linters that fail in a repository of these files."""

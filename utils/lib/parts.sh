@@ -43,6 +43,9 @@ check_source() {
 
 part_lint() {
   check_source
+  # In `tests` these skip themselves on a machine without linters.
+  step "tests of the linters" python3 test/utils/check_test.py Linters
+  step "tests of clang-tidy's runner" python3 test/utils/clang_tidy_test.py
   step "flake8" check_flake8
   step "mypy" check_mypy
   step "shellcheck" check_shellcheck
