@@ -64,6 +64,7 @@ class Transactions(cluster_test.ClusterTest):
         for value, link in enumerate(reversed(links)):
             self.assertEqual(link.call("MSET", keys[0], value, keys[1], value), "OK")
             self.assertEqual(links[2].call("MGET", *keys), [b"%d" % value] * 2)
+        self.until(lambda: all(b"\ndb0:keys=2," in link.call("INFO", "keyspace") for link in links))
         self.until(lambda: all(node.figures("INFO", "cluster")["transactions_prepared"] == "0" for node in cluster.nodes))
 
 

@@ -72,7 +72,7 @@ def p50_us(host: int, port: int, requests: int, words: Sequence[str], enter: Seq
 def count_trips(cluster: Cluster, delay_s: "Synchronized[float]", options: argparse.Namespace) -> None:
     own, second, third = (f"{{{key_led_by(node)}}}:__rand_int__" for node in cluster.nodes)
     loads = {"GET, forwarded": ["GET", second], "SET, forwarded": ["SET", second, "v"],
-             "MGET over three nodes": ["MGET", own, second, third],
+             "MGET over three nodes": ["MGET", own, second, third], "INFO": ["INFO"],
              "MSET over the client's node and another": ["MSET", own, "v", second, "v"],
              "MSET over two other nodes": ["MSET", second, "v", third, "v"],
              "MSET over three nodes": ["MSET", own, "v", second, "v", third, "v"]}

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <map>
+#include <span>
 
 #include "base/text.h"
 #include "node/coordinator/plan.h"
@@ -120,7 +121,7 @@ std::string KeyspaceLines(const std::vector<NodeFigures>& nodes, size_t partitio
 }
 
 // The first reply, with the sums of all.
-std::string InfoOfAll(const std::vector<std::string>& replies) {
+std::string InfoOfAll(std::span<const std::string> replies) {
   std::map<std::string_view, int64_t> sums;
   LineFigures commands;
   LineFigures errors;
@@ -151,25 +152,22 @@ std::string InfoOfAll(const std::vector<std::string>& replies) {
 }  // namespace
 
 void PlanInfo(Stage& stage) {
-  constexpr std::string_view kKeyspace = "# Keyspace\r\n";
+  // One round, since some clients send INFO on each connection.
   if (stage.number() == 0) {
-    return stage.OnNodes(Stage::Nodes::kAllThatAnswer, Step::Op::kNodeCommand, stage.call().args);
+    constexpr Stage::Nodes kNodes = Stage::Nodes::kAllThatAnswer;
+    stage.OnNodes(kNodes, Step::Op::kNodeCommand, stage.call().args, Step::kOnlyReports);
+    return stage.OnNodes(kNodes, Step::Op::kFigures, {});
   }
-  if (stage.number() == 1) stage.call().memory = {InfoOfAll(stage.answers())};
-  std::string& info = stage.call().memory[0];
-  const bool has_sums = info.find(kKeyspace) != std::string::npos ||
-                        info.find("\nblocked_clients:") != std::string::npos;
-  if (stage.number() == 1 && !has_sums) stage.answers().clear();
-  if (stage.number() == 1 && has_sums) {
-    return stage.OnNodes(Stage::Nodes::kAllThatAnswer, Step::Op::kFigures, {});
-  }
+  const std::span<const std::string> answers = stage.answers();
+  const size_t node_count = answers.size() / 2;
+  std::string info = InfoOfAll(answers.first(node_count));
   std::vector<NodeFigures> nodes;
   uint64_t blocked_clients = 0;
-  for (const std::string& answer : stage.answers()) {
+  for (const std::string& answer : answers.last(node_count)) {
     blocked_clients +=
         nodes.emplace_back(DecodeNodeFigures(answer).value_or(NodeFigures())).blocked_clients;
   }
-  ReplaceSection(&info, kKeyspace, KeyspaceLines(nodes, stage.partition_count()));
+  ReplaceSection(&info, "# Keyspace\r\n", KeyspaceLines(nodes, stage.partition_count()));
   ReplaceField(&info, "blocked_clients", std::to_string(blocked_clients));
   const bool is_sentinel = stage.client().taken_for == TakenFor::kSentinel;
   ReplaceField(&info, "redis_mode", is_sentinel ? "sentinel" : "standalone");

@@ -96,10 +96,13 @@ void Stage::OnPartition(Step::Op op, size_t partition, Words args) {
 }
 
 // This node comes first. One that is only suspected still gets a message that is published.
-void Stage::OnNodes(Nodes nodes, Step::Op op, Words args) {
+void Stage::OnNodes(Nodes nodes, Step::Op op, Words args, uint64_t number) {
   const ClusterMap& cluster_map = parts_.state->cluster_map;
-  const Step step{
-      .op = op, .db = call_->db, .client = parts_.client->id.value(), .args = std::move(args)};
+  const Step step{.op = op,
+                  .db = call_->db,
+                  .client = parts_.client->id.value(),
+                  .number = number,
+                  .args = std::move(args)};
   using enum Attempt::Wait;
   Attempt::Wait wait = nodes == Nodes::kAllThatAnswer ? kUntilSilent : kUntilSuspected;
   if (nodes == Nodes::kAllButFailed) wait = kUntilFailed;

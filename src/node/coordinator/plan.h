@@ -102,7 +102,7 @@ class Stage {
   void OnPartition(Step::Op op, size_t partition, Words args);
   // kAll does not wait for a suspected node.
   enum class Nodes : uint8_t { kThis, kAll, kAllThatAnswer, kAllButFailed };
-  void OnNodes(Nodes nodes, Step::Op op, Words args);
+  void OnNodes(Nodes nodes, Step::Op op, Words args, uint64_t number = 0);
   // In place of steps: others are served before the next stage of long work.
   void Yield() { yields_ = true; }
   // No step follows those of this stage.

@@ -110,6 +110,12 @@ struct Step {
     // slot, answered by the slot to go on with. The number has `copies` and `stall`
     kAvailable,
   };
+  static constexpr uint64_t kOnlyReports = 1;
+  // Whether a step for a node may overtake others, or be overtaken.
+  bool needs_no_order() const {
+    return op == Op::kSearch || op == Op::kFigures ||
+           (op == Op::kNodeCommand && number == kOnlyReports);
+  }
   bool is_of_interest() const { return op >= Op::kWatch && op <= Op::kAwait; }
   WriteCopies copies() const { return static_cast<WriteCopies>(number & UINT8_MAX); }
   // The receiver's last stall as far as the sender knows (node/shared/stalls.h). 0: it is not checked.
@@ -122,7 +128,8 @@ struct Step {
   bool in_script = false;
   bool checks_memory = false;  // the answer is OOM if the node is full
   uint64_t client = 0;
-  // Of kCommand and kFlush it names the step's effects; of the others an interest.
+  // Of kCommand and kFlush it names the step's effects; of kNodeCommand it may be kOnlyReports; of the
+  // others it is an interest.
   uint64_t number = 0;
   Words args{};
   // Told in place of the command's own: it writes back the result of another command.
@@ -215,7 +222,7 @@ struct TxnMessage {
 inline bool MayStream(const TxnMessage& message) {
   using enum TxnMessage::Kind;
   const TxnMessage::Kind kind = message.kind;
-  if (kind == kNodeCall) return !message.steps.empty() && message.steps[0].op == Step::Op::kSearch;
+  if (kind == kNodeCall) return !message.steps.empty() && message.steps[0].needs_no_order();
   if (kind == kNodeAnswer) return message.verdict == TxnMessage::Verdict::kOk;
   return kind <= kApplied || kind == kAnswer || kind >= kTouched;
 }
