@@ -90,6 +90,7 @@ class Leads(Balanced):
     def test_a_node_of_an_earlier_release_turns_it_off_and_becomes_ready(self):
         if FORMER is None:
             self.skipTest("no --former")
+        self.cluster.start_anew_open_to_former()
         first, last = self.nodes[0], self.nodes[-1]
         even = self.leaders().count(first.port)
         load = self.start_load(first)

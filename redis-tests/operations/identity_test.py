@@ -13,7 +13,7 @@ import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "cluster"))
 import cluster_test  # noqa: E402
-from cluster_under_test import Cluster, ReplyError  # noqa: E402
+from cluster_under_test import OPEN_TO_FORMER, Cluster, ReplyError  # noqa: E402
 from server_under_test import take_flags  # noqa: E402
 
 FORMER = None
@@ -114,7 +114,7 @@ class TwoClusters(cluster_test.ClusterTest):
         for node in self.shop.nodes:
             node.kill(signal.SIGTERM)
             node.binary = cluster_test.SERVER
-            node.start()
+            node.start(*OPEN_TO_FORMER)
             self.shop.wait_placed()
         newcomer = self.shop.add()
         newcomer.binary = FORMER

@@ -121,6 +121,7 @@ class Scans(MovingLeads):
 
     @unittest.skipUnless(os.environ.get("TORC_FORMER_SERVER"), "there is no former release")
     def test_a_cursor_of_the_former_release_starts_over(self):
+        self.cluster.start_anew_open_to_former()
         self.fill_values()
         self.nodes[0].kill(signal.SIGTERM)
         self.nodes[0].binary = os.environ["TORC_FORMER_SERVER"]

@@ -9,6 +9,9 @@ import time
 
 from free_ports import node_port
 
+# Holds the version back. Earlier releases do not know this flag.
+OPEN_TO_FORMER = ("--cluster-version-max", "1")
+
 
 class ReplyError(Exception):
     """An error that the server replied."""
@@ -158,6 +161,16 @@ class Cluster:
     def start(self):
         for node in self.nodes:
             node.start()
+
+    def start_anew_open_to_former(self):
+        """As a new cluster that lets in a node of any earlier release."""
+        for node in self.nodes:
+            node.kill()
+            node.wipe()
+        for node in self.nodes:
+            node.start(*OPEN_TO_FORMER)
+        self.wait_ok()
+        self.wait_placed()
 
     def stop(self, keep=False):
         for node in self.nodes:
