@@ -125,7 +125,8 @@ class Kubernetes:
                    f"--service-account-private-key-file={key}", "--horizontal-pod-autoscaler-sync-period=2s",
                    "--horizontal-pod-autoscaler-downscale-stabilization=0s",
                    "--horizontal-pod-autoscaler-cpu-initialization-period=0s", f"--flex-volume-plugin-dir={self.folder}/plugins")
-        self.start("kube-scheduler", *common)
+        # It may miss that a pod's volume has been bound, and by default looks again only after five minutes.
+        self.start("kube-scheduler", *common, "--pod-max-in-unschedulable-pods-duration=5s")
 
     def start_node(self):
         self.start("kubelet", f"--kubeconfig={self.config}", f"--hostname-override={NODE}", f"--node-ip={ADDRESS}",
