@@ -58,13 +58,15 @@ def change_all(cluster, binary, seconds, flags=(), may_refuse=False):
 
 
 def version_of_release(node):
-    """By the settings that came with each."""
+    """A release without cluster-version-max is known by the settings that came with it."""
+    if offered := node.call("CONFIG", "GET", "cluster-version-max"):
+        return int(offered[1])
     return 1 + sum(bool(node.call("CONFIG", "GET", name)) for name in ("standalone-port", "cluster-copy-lease-reads"))
 
 
 def check_that_former_is_refused(cluster, server, former):
     """With an empty folder, so that it is the handshake that refuses it and not a file's format."""
-    newest = cluster.nodes[0].call("CONFIG", "GET", "cluster-version-max")[1].decode()
+    newest = str(version_of_release(cluster.nodes[0]))
     await_that(lambda: all(node.figures()["cluster_version"] == newest for node in cluster.nodes), cluster.logs)
     node = cluster.nodes[2]
     node.kill(signal.SIGTERM)
@@ -127,7 +129,8 @@ def main():
             change_all(cluster, former, options.seconds, may_refuse=options.available)
             # An operator may bring a new directive along.
             change_all(cluster, server, options.seconds, ("--cluster-on-quorum-loss", "best-copy"))
-            check_that_former_is_refused(cluster, server, former)
+            if int(held) < version_of_release(cluster.nodes[0]):
+                check_that_former_is_refused(cluster, server, former)
         finally:
             load.end()
         load.check_end()
