@@ -41,7 +41,8 @@ def main():
     try:
         cluster.start_placed()
         port = make_available(cluster) if "--available" in flags else cluster.start_proxy()
-        flags += ["--ours", str(port), "--no-places", "--no-encodings"]
+        # Each node rounds the common time in its own way (cluster/common_time.h).
+        flags += ["--ours", str(port), "--no-places", "--no-encodings", "--clock-skew", "3"]
         with subprocess.Popen([options.differential, *flags]) as test:
             while options.restarts and test.poll() is None:
                 cluster.nodes[3].kill(signal.SIGTERM)

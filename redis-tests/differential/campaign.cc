@@ -53,7 +53,7 @@ bool Campaign::Run() {
     }
     done += recorded_.size();
   }
-  if (auto difference = ProbeExpiry(duel_)) {
+  if (auto difference = ProbeExpiry(duel_, options_.clock_skew_ms)) {
     recorded_.clear();
     Report({.difference = *std::move(difference), .index = done});
     return false;

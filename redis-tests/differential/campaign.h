@@ -21,6 +21,7 @@ struct CampaignOptions {
   uint64_t epoch_commands = 50'000;  // what a minimisation has to start from
   uint64_t reloads = 0;              // in the middle of each epoch: DEBUG RELOAD
   bool log = false;                  // after each epoch our log is replayed: DEBUG LOADAOF
+  int64_t clock_skew_ms = 0;         // between our nodes
   bool minimise = true;
 };
 

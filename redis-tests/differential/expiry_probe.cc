@@ -30,7 +30,8 @@ std::vector<std::vector<std::vector<std::string>>> ShortLives(const std::string&
 }
 
 // What is wrong with one short life; empty when nothing is.
-std::string WatchOne(const Ask& ask, const std::vector<std::vector<std::string>>& commands) {
+std::string WatchOne(const Ask& ask, const std::vector<std::vector<std::string>>& commands,
+                     int64_t skew_ms) {
   ask({"FLUSHALL"});
   const int64_t begin_ms = testing::SteadyMs();
   for (const auto& command : commands) {
@@ -39,14 +40,14 @@ std::string WatchOne(const Ask& ask, const std::vector<std::vector<std::string>>
     if (reply.IsError()) return CliLine(command) + ": " + reply.Print();
   }
   const auto pttl = ask({"PTTL", "k"});
-  const bool in_time = testing::SteadyMs() - begin_ms < kTtlMs;
-  if (pttl.integer > kTtlMs) return "PTTL says " + pttl.Print();
+  const bool in_time = testing::SteadyMs() - begin_ms < kTtlMs - skew_ms;
+  if (pttl.integer > kTtlMs + skew_ms) return "PTTL says " + pttl.Print();
   if (in_time && pttl.integer <= 0) return "gone at once, PTTL says " + pttl.Print();
   std::string wrong;
   const bool gone = testing::PollUntil(kGoneWithinMs, [&] {
     const auto value = ask({"GET", "k"});
     const int64_t age_ms = testing::SteadyMs() - begin_ms;
-    if (value.is_null && age_ms < kTtlMs)
+    if (value.is_null && age_ms < kTtlMs - skew_ms)
       wrong = Format("gone after %lld ms", static_cast<long long>(age_ms));
     if (!value.is_null && !value.Is("v")) wrong = "GET says " + value.Print();
     return value.is_null || !wrong.empty();
@@ -66,10 +67,10 @@ std::string WatchUntouched(const Ask& ask) {
   return empty ? "" : "keys past their time are still counted: DBSIZE " + ask({"DBSIZE"}).Print();
 }
 
-std::string Watch(const Ask& ask, std::string* last) {
+std::string Watch(const Ask& ask, int64_t skew_ms, std::string* last) {
   for (const auto& commands : ShortLives(std::to_string(kTtlMs))) {
     *last = CliLine(commands.back());
-    if (std::string wrong = WatchOne(ask, commands); !wrong.empty()) return wrong;
+    if (std::string wrong = WatchOne(ask, commands, skew_ms); !wrong.empty()) return wrong;
   }
   *last = "keys with a TTL that nobody reads";
   return WatchUntouched(ask);
@@ -77,7 +78,7 @@ std::string Watch(const Ask& ask, std::string* last) {
 
 }  // namespace
 
-std::optional<Difference> ProbeExpiry(Duel* duel) {
+std::optional<Difference> ProbeExpiry(Duel* duel, int64_t our_skew_ms) {
   std::string last;
   const auto report = [&](std::string ours, std::string peer) {
     Difference difference;
@@ -89,9 +90,10 @@ std::optional<Difference> ProbeExpiry(Duel* duel) {
   };
   duel->AskOurs({"SELECT", "0"});
   duel->AskPeer({"SELECT", "0"});
-  const std::string ours = Watch([&](const auto& args) { return duel->AskOurs(args); }, &last);
+  const std::string ours =
+      Watch([&](const auto& args) { return duel->AskOurs(args); }, our_skew_ms, &last);
   if (!ours.empty()) return report(ours, "(not asked)");
-  const std::string peer = Watch([&](const auto& args) { return duel->AskPeer(args); }, &last);
+  const std::string peer = Watch([&](const auto& args) { return duel->AskPeer(args); }, 0, &last);
   if (!peer.empty()) return report("right", peer);
   return std::nullopt;
 }

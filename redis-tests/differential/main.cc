@@ -35,6 +35,7 @@ constexpr const char* kUsage =
     "  --patience S        seconds that a reply may take (as a busy machine needs)\n"
     "  --no-places         do not compare where messages come among replies (several shards)\n"
     "  --no-encodings      do not compare which encoding a value has (several nodes)\n"
+    "  --clock-skew MS     by how much the clocks of our nodes may differ (0)\n"
     "  --available         our keys are available ones: what they refuse is left out\n"
     "  --no-minimise       only report the first difference\n"
     "  --list-groups       the names of all groups\n"
@@ -69,6 +70,8 @@ bool SetNumber(std::string_view name, uint64_t number, Flags* flags) {
     flags->campaign.reloads = number;
   } else if (name == "--patience" && number >= 1 && number <= 3600) {
     flags->duel.reply_timeout_ms = static_cast<int>(number * 1000);
+  } else if (name == "--clock-skew" && number <= 100) {
+    flags->campaign.clock_skew_ms = static_cast<int64_t>(number);
   } else if (name == "--print") {
     flags->print = number;
   } else if (name == "--clients" && number >= 1 && number <= 1000) {
