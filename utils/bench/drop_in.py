@@ -3,6 +3,7 @@
 
 utils/bench/drop_in.py SERVER PEER [--former SERVER] [--setups NAME...] [--cases NAME...]
 
+peer    one PEER; only if it is named
 pair    PEER (valkey-server or redis-server) with one replica and no log
 proxy   twemproxy (nutcracker, if it is on PATH) before three of PEER, without replicas
 single  one SERVER
@@ -139,7 +140,7 @@ CASES = {
     "job": Case(lambda: job("q:mail:")),
     "job-in-slot": Case(lambda: job("q:{mail}:")),
     "clear": Case(clear, connection_count=1),
-    "query": Case(query, ("pair", "proxy"), preparation=[
+    "query": Case(query, ("peer", "pair", "proxy"), preparation=[
         ("FT.CREATE", "docs", "PREFIX", 1, "doc:", "SCHEMA", "text", "TEXT"),
         *(("HSET", f"doc:{i:05}", "text", f"word{i % 1000:04}") for i in range(10_000))]),
 }
@@ -166,8 +167,8 @@ def start(name: str, options: argparse.Namespace, stack: contextlib.ExitStack) -
         stack.callback(started.stop)
         return started
 
-    if name == "single":
-        single = server(options.server, "--threads", "1")
+    if name in ("single", "peer"):
+        single = server(options.peer) if name == "peer" else server(options.server, "--threads", "1")
         return Setup([single.process.pid], [single.port])
     if name == "pair":
         primary = server(options.peer, "--repl-diskless-sync-delay", "0")
@@ -272,7 +273,7 @@ def main() -> None:
     for program in "server", "peer", "--former":
         parser.add_argument(program, type=lambda path: os.path.abspath(shutil.which(path) or path))
     usual = ["pair", *(["proxy"] if shutil.which("nutcracker") else []), "single", "cache", "copies"]
-    parser.add_argument("--setups", nargs="+", choices=[*usual, "five"], default=usual)
+    parser.add_argument("--setups", nargs="+", choices=[*usual, "peer", "five"], default=usual)
     parser.add_argument("--cases", nargs="+", choices=list(CASES), default=list(CASES))
     parser.add_argument("--seconds", type=float, default=1.5)
     parser.add_argument("--rounds", type=int, default=3)
