@@ -306,9 +306,10 @@ Route CallRouter::JudgeNotLed(Session& session, const Command& command, Argv arg
                ? Route{.kind = Route::Kind::kCurrent}
                : SendBack();
   }
+  const ShardState& owner = state_->Of(partition);
   if (!state_->PrimaryElsewhere(partition) &&
-      state_->cluster_map_count < state_->Of(partition).cluster_map_count) {
-    // The partition's shard has a newer cluster map, which this shard is about to get.
+      (state_->cluster_map_count != owner.cluster_map_count || owner.paused.Has(partition))) {
+    // The partition's shard decides whether a leader can be expected, once both have the same cluster map.
     state_->copy_reads.RetryAt(state_->parts.now().value() + CopyReads::kPatienceUs);
     return Route::Parked(WaitCause::kLeader);
   }

@@ -322,15 +322,16 @@ void ShardGroups::HandleForNode(ToShard& message) {
       AnnounceSwitches(state_.cluster_map, *message.cluster_map,
                        state_.parts.shard->services().pubsub);
       state_.cluster_map = std::move(*message.cluster_map);
+      // Other shards rely on this order: pause, count, resume (CallRouter::JudgeNotLed).
+      AwaitPrimaries();
       if (!state_.cluster_map.primaries.empty()) ++state_.cluster_map_count;
       state_.copy_reads.SetDistance(state_.cluster_map.distance_us);
       if (state_.copy_reads.waiting()) state_.copy_reads.NoteNews();
       state_.available.NoteClusterMap();
       ++state_.role_changes;
-      state_.paused.ResumeIf([this](PartitionId of) {
+      return state_.paused.ResumeIf([this](PartitionId of) {
         return !state_.GroupOf(of).leading && state_.PrimaryElsewhere(of);
       });
-      return AwaitPrimaries();
     default:
       TORC_CHECK(false, "a message about a partition, or a checkpoint, is handled before");
   }

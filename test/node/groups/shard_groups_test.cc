@@ -607,6 +607,31 @@ TEST_CASE("requests wait for a while when their primary is lost") {
   }
 }
 
+TEST_CASE("requests wait for a new leader, whichever shard hears of it first") {
+  FakeClock clock;
+  MemberShard home(&clock);
+  MemberShard owner(&clock);
+  home.groups().Join({&home.groups(), &owner.groups()});
+  REQUIRE(ShardOf(home.shard().keyspace().Ref("k").partition, 2) == 1);
+  MemberShard* first = &home;
+  MemberShard* second = &owner;
+  SUBCASE("the client's") {}
+  SUBCASE("the partition's") {
+    std::swap(first, second);
+  }
+  first->Tell(ClusterMapOfOther());
+  second->Tell(ClusterMapOfOther());
+  for (MemberShard* const shard : {first, second}) {
+    ToShard coming_here = ClusterMapOfOther();
+    coming_here.cluster_map->nodes[0].myself = true;
+    shard->Tell(std::move(coming_here));
+    CHECK(home.Run({"GET", "k"}).empty());
+  }
+  clock.AdvanceMs(5100);
+  CHECK(owner.groups().TakeEndedWaits().Has(WaitCause::kLeader));
+  CHECK(home.Run({"GET", "k"}) == "-CLUSTERDOWN Hash slot not served\r\n");
+}
+
 TEST_CASE("a command from another shard does not overtake one that was sent back") {
   FakeClock clock;
   MemberShard one(&clock);
