@@ -12,11 +12,11 @@ needs bullmq in NODE_PATH, and Debian's ruby-sidekiq and ruby-redis-namespace.
 import argparse
 import os
 import statistics
-import subprocess
 import sys
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "redis-tests", "support"))
+from application_loads import Jobs  # noqa: E402
 from cluster_cost import cpu_s  # noqa: E402
 from forwarding import cost_us, leader_of  # noqa: E402
 from standalone_cluster import StandaloneCluster  # noqa: E402
@@ -37,13 +37,12 @@ def loads(tag: str) -> dict[str, list[str]]:
 
 
 def measure_jobs(pids: list[int], port: int, tag: str, count: int, rounds: int) -> None:
-    folder = os.path.join(os.path.dirname(os.path.abspath(__file__)), "jobs")
     print("| CPU for a job, µs | any keys | one hash tag |\n|---|---|---|")
     for runner, program in (("node", "bullmq.js"), ("ruby", "sidekiq.rb")):
         costs: dict[str, list[float]] = {"jobs": [], tag: []}
         for name in list(costs) * rounds:
             before = cpu_s(pids)
-            subprocess.run([runner, os.path.join(folder, program), str(port), name, str(count)], check=True, timeout=600)
+            Jobs(runner, program, name).work([port], count)
             costs[name].append((cpu_s(pids) - before) / count * 1e6)
         print(f"| {program} |", *[f"{statistics.median(runs):.0f} |" for runs in costs.values()], flush=True)
 

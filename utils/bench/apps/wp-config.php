@@ -10,7 +10,7 @@ define('WP_HTTP_BLOCK_EXTERNAL', true);
 define('DISABLE_WP_CRON', true);
 define('WP_REDIS_PORT', (int) ($_SERVER['HTTP_CACHE_PORT'] ?? getenv('CACHE_PORT')));
 define('WP_REDIS_DISABLED', WP_REDIS_PORT === 0);
-// With the default of one second, no server clears a group among a million keys.
+// A slow flush is to be timed, not cut off after the default of one second.
 define('WP_REDIS_READ_TIMEOUT', PHP_SAPI === 'cli' ? 30 : 1);
 $table_prefix = 'wp_';
 defined('ABSPATH') || define('ABSPATH', __DIR__ . '/');
