@@ -129,7 +129,9 @@ Eviction::Outcome Eviction::FreeOne() {
     const bool evicts_cold = tier->reads().evicts() && tier->spiller().IsCrowdedOut();
     if (freed == Spiller::Freed::kStalled || evicts_cold) return Outcome::kBehind;
   }
-  return !suspended_ && may_evict() && EvictOne() ? Outcome::kFits : Outcome::kFull;
+  if (suspended_ || !may_evict()) return Outcome::kFull;
+  const bool takes_others = others_ != nullptr && keyspace_->tier() == nullptr;
+  return (takes_others ? EvictEither() : EvictOne()) ? Outcome::kFits : Outcome::kFull;
 }
 
 bool Eviction::Shed(size_t bytes) {
@@ -153,14 +155,15 @@ bool Eviction::Shed(size_t bytes) {
 }
 
 size_t Eviction::Weigh() const {
+  if (keyspace_->tier() == nullptr) {
+    const KeyspacePools& pools = keyspace_->pools();
+    if (!pools.active() || !pools.is_counted()) return RationedBytes();
+    return pool_limits_.GivableBytes() + (others_ == nullptr ? 0 : others_->bytes());
+  }
   // With a tier a shard also makes room by spilling its copies, and available keys.
-  const Keyspace* const twin =
-      keyspace_->tier() == nullptr ? nullptr : keyspace_->partitions().twin();
+  const Keyspace* const twin = keyspace_->partitions().twin();
   const size_t copy_bytes = twin == nullptr ? 0 : twin->usage().data_bytes();
   const size_t other_bytes = twin == nullptr || others_ == nullptr ? 0 : others_->ResidentBytes();
-  const KeyspacePools& pools = keyspace_->pools();
-  if (pools.active() && pools.is_counted() && keyspace_->tier() == nullptr)
-    return pool_limits_.GivableBytes();
   return keyspace_->usage().data_bytes() + copy_bytes + other_bytes;
 }
 

@@ -4,6 +4,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "support/fake_clock.h"
 
@@ -255,6 +256,37 @@ TEST_CASE("a shard with nothing that may go is full only if no other can give") 
   peers.answer_at_any_rate = EvictionPeers::Asked::kHasNone;
   CHECK(f.eviction().MakeRoom(0) == Eviction::Outcome::kFull);
   f.eviction().set_peers(nullptr);
+}
+
+// Values with a deadline, outside the keyspace.
+class FakeOtherKeys final : public OtherKeys {
+ public:
+  size_t bytes() const override { return values_.size() * kValueBytes; }
+  bool Evict(uint64_t /*score_min*/) override {
+    if (values_.empty()) return false;
+    values_.pop_back();
+    return true;
+  }
+  size_t ResidentBytes() const override { return bytes(); }
+  Spiller::Freed Spill() override { return {}; }
+
+ private:
+  static constexpr size_t kValueBytes = 1000;
+  std::vector<std::string> values_{100, std::string(kValueBytes, 'v')};
+};
+
+TEST_CASE("without a ration, other keys make room too") {
+  EvictionFixture f(EvictionPolicy::kVolatileTtl);
+  FakeOtherKeys others;
+  f.eviction().set_others(&others);
+  const size_t all_bytes = others.bytes();
+  CHECK(f.eviction().Weigh() >= all_bytes);
+  f.Tick();
+  f.budget().set_limit_bytes(f.budget().used_bytes() - all_bytes / 4);
+  CHECK(f.eviction().MakeRoom(0) == Eviction::Outcome::kFits);
+  CHECK(others.bytes() < all_bytes);
+  CHECK(others.bytes() > all_bytes / 2);
+  f.eviction().set_others(nullptr);
 }
 
 TEST_CASE("what a peer asks for is shed, or there is nothing that may go") {

@@ -37,6 +37,7 @@ void MemoryAccount::Settle(int64_t growth_bytes) {
 
 MemoryAccount::Verdict MemoryAccount::Look(const Figures& figures, MonoUs now) {
   constexpr int64_t kPatienceUs = 1'000'000;
+  constexpr int64_t kStallUs = 100'000;
   const int64_t limit = figures.limit_bytes;
   int64_t rest =
       std::max<int64_t>(figures.used_bytes - figures.data_bytes - figures.transit_bytes, 0);
@@ -61,8 +62,10 @@ MemoryAccount::Verdict MemoryAccount::Look(const Figures& figures, MonoUs now) {
   const int64_t tails = is_over ? std::min(figures.transit_bytes, LogBytesMin(limit)) : 0;
   int64_t room = std::min(mark - data - overhead, limit - counted - reserve / 3 - tails);
   const bool has_shrunk = data < std::exchange(last_data_bytes_, data);
-  if (!is_over || has_shrunk || !figures.is_current) helped_at_ = now;
-  is_stuck_ = is_stuck_ ? room < 0 : now >= helped_at_ + kPatienceUs;
+  // While this node was stalled it has asked nobody for room.
+  waited_us_ += std::min(now - std::exchange(looked_at_, now), kStallUs);
+  if (!is_over || has_shrunk || !figures.is_current) waited_us_ = 0;
+  is_stuck_ = is_stuck_ ? room < 0 : waited_us_ >= kPatienceUs;
 
   // Evictions may be among the entries that are not applied yet.
   if (!figures.is_current) room = std::max<int64_t>(room, 0);

@@ -80,7 +80,8 @@ class MemoryAccount {
   // it.
   int64_t ceiling_bytes_ = INT64_MAX;
   int64_t last_data_bytes_ = 0;
-  MonoUs helped_at_;  // when the data last shrank, or no writer had to wait
+  MonoUs looked_at_;
+  int64_t waited_us_ = 0;  // since the data last shrank, or no writer had to wait
   bool is_stuck_ = false;
 };
 

@@ -133,11 +133,22 @@ TEST_CASE("writers wait for a second in vain, and then no more until there was r
   CHECK(node.Look().holds_writers);
   node.figures.data_bytes -= kMb;
   CHECK(node.Look(900).holds_writers);
-  const auto verdict = node.Look(1000);
+  for (int i = 0; i < 9; ++i) CHECK(node.Look().holds_writers);
+  const auto verdict = node.Look();
   CHECK(verdict.is_stuck);
   CHECK_FALSE(verdict.holds_writers);
   node.figures.data_bytes = 940 * kMb;
   CHECK_FALSE(node.Look().is_stuck);
+}
+
+TEST_CASE("a node's own stall does not count as waiting in vain") {
+  FullNode node;
+  node.figures.data_bytes += 50 * kMb;
+  for (int i = 0; i < 2; ++i) {
+    const auto verdict = node.Look(2000);
+    CHECK(verdict.holds_writers);
+    CHECK_FALSE(verdict.is_stuck);
+  }
 }
 
 TEST_CASE("log tails get what keys leave, and a hundredth at least") {
