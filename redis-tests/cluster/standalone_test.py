@@ -101,6 +101,12 @@ class Face(StandaloneTest):
             self.assertEqual(link.call("ROLE")[0], b"master")
             self.refused(link, "cluster support disabled", "CLUSTER", "SLOTS")
 
+    def test_info_counts_the_keys_of_a_transaction_that_has_just_replied(self):
+        for turn in range(300):
+            writer, reader = self.all[turn % 3], self.all[turn // 3 % 3]
+            writer.call("MSET", *[word for key in KEYS[:30] for word in (f"{key}:{turn}", 1)])
+            self.assertIn(f"\r\ndb0:keys={30 * (turn + 1)},", reader.call("INFO", "keyspace").decode())
+
     def test_the_cluster_port_stays_as_it_is(self):
         self.fill()
         link = Client(self.cluster.nodes[0].port)

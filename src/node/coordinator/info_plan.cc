@@ -27,6 +27,9 @@ constexpr std::string_view kAddedFields[] = {"connected_clients",
                                              "evicted_keys",
                                              "total_error_replies"};
 
+constexpr std::string_view kNamesWithFigures[] = {"keyspace", "clients", "default", "all",
+                                                  "everything"};
+
 // Of lines like "cmdstat_get:calls=2,usec=5": by the line's name, each figure in its order.
 // One that is a word keeps it in its name.
 using LineFigures = std::map<std::string_view, std::vector<std::pair<std::string_view, int64_t>>>;
@@ -149,21 +152,32 @@ std::string InfoOfAll(std::span<const std::string> replies) {
   return info;
 }
 
+// Whether the sections that INFO's arguments name may have a figure of NodeFigures.
+bool NeedsFigures(const Words& args) {
+  const auto has_figures = [](std::string_view name) {
+    return std::ranges::any_of(
+        kNamesWithFigures, [=](std::string_view known) { return EqualsIgnoreCase(name, known); });
+  };
+  return args.size() == 1 || std::ranges::any_of(args, has_figures);
+}
+
 }  // namespace
 
 void PlanInfo(Stage& stage) {
+  const bool needs_figures = NeedsFigures(stage.call().args);
   // One round, since some clients send INFO on each connection.
   if (stage.number() == 0) {
-    constexpr Stage::Nodes kNodes = Stage::Nodes::kAllThatAnswer;
-    stage.OnNodes(kNodes, Step::Op::kNodeCommand, stage.call().args, Step::kOnlyReports);
-    return stage.OnNodes(kNodes, Step::Op::kFigures, {});
+    constexpr Stage::Nodes kNodes = Stage::Nodes::kAllThatReport;
+    stage.OnNodes(kNodes, Step::Op::kNodeCommand, stage.call().args);
+    if (needs_figures) stage.OnNodes(kNodes, Step::Op::kFigures, {});
+    return;
   }
   const std::span<const std::string> answers = stage.answers();
-  const size_t node_count = answers.size() / 2;
+  const size_t node_count = answers.size() / (needs_figures ? 2 : 1);
   std::string info = InfoOfAll(answers.first(node_count));
   std::vector<NodeFigures> nodes;
   uint64_t blocked_clients = 0;
-  for (const std::string& answer : answers.last(node_count)) {
+  for (const std::string& answer : answers.subspan(node_count)) {
     blocked_clients +=
         nodes.emplace_back(DecodeNodeFigures(answer).value_or(NodeFigures())).blocked_clients;
   }

@@ -11,6 +11,7 @@
 #include "node/coordinator/plan.h"
 #include "node/shard/remote_listeners.h"
 #include "node/txn/search_answers.h"
+#include "node/wire/txn_times.h"
 
 namespace torc::cluster {
 namespace {
@@ -166,6 +167,14 @@ bool NodeCallNeedsAll(const TxnMessage& message) {
          std::ranges::any_of(message.steps, [](const Step& step) {
            return step.op != Step::Op::kPublish && step.op != Step::Op::kCountReceivers;
          });
+}
+
+bool NodeCallAwaitsIntents(const TxnLink& link, const TxnMessage& message, MonoUs arrived) {
+  if (message.steps.empty() || message.steps[0].op != Step::Op::kFigures) return false;
+  const MonoUs first = link.now() - kIntentAwaitedUs;
+  return std::ranges::any_of(link.state().shards, [=](const ShardState* shard) {
+    return shard->locks.HasPrepared(first, arrived);
+  });
 }
 
 void ServeNodeCall(TxnLink* link, const TxnMessage& message) {

@@ -9,6 +9,9 @@ namespace torc::cluster {
 
 // Whether the message can be served only with all shards of the process.
 bool NodeCallNeedsAll(const TxnMessage& message);
+// Whether the message, which came at `arrived`, counts keys and has to wait. It would miss a transaction
+// whose client has its reply, but whose intents are not applied yet.
+bool NodeCallAwaitsIntents(const TxnLink& link, const TxnMessage& message, MonoUs arrived);
 // Any message to a node.
 void ServeNodeCall(TxnLink* link, const TxnMessage& message);
 

@@ -96,15 +96,16 @@ void Stage::OnPartition(Step::Op op, size_t partition, Words args) {
 }
 
 // This node comes first. One that is only suspected still gets a message that is published.
-void Stage::OnNodes(Nodes nodes, Step::Op op, Words args, uint64_t number) {
+void Stage::OnNodes(Nodes nodes, Step::Op op, Words args) {
   const ClusterMap& cluster_map = parts_.state->cluster_map;
   const Step step{.op = op,
                   .db = call_->db,
+                  .only_reports = nodes == Nodes::kAllThatReport,
                   .client = parts_.client->id.value(),
-                  .number = number,
                   .args = std::move(args)};
   using enum Attempt::Wait;
-  Attempt::Wait wait = nodes == Nodes::kAllThatAnswer ? kUntilSilent : kUntilSuspected;
+  Attempt::Wait wait = kUntilSuspected;
+  if (nodes == Nodes::kAllThatAnswer || nodes == Nodes::kAllThatReport) wait = kUntilSilent;
   if (nodes == Nodes::kAllButFailed) wait = kUntilFailed;
   added_.push_back({.step = step, .node = NodeId(cluster_map.own_id)});
   for (const ClusterNodeView& node : cluster_map.nodes) {

@@ -100,9 +100,10 @@ class Stage {
   void AskForClient(Words args) { Ask(std::move(args)).protocol = call_->protocol; }
   void OnKey(Step::Op op, DbIndex db, Words args);
   void OnPartition(Step::Op op, size_t partition, Words args);
-  // kAll does not wait for a suspected node.
-  enum class Nodes : uint8_t { kThis, kAll, kAllThatAnswer, kAllButFailed };
-  void OnNodes(Nodes nodes, Step::Op op, Words args, uint64_t number = 0);
+  // kAll does not wait for a suspected node. kAllThatReport is kAllThatAnswer for a step that changes
+  // nothing, and so may overtake others.
+  enum class Nodes : uint8_t { kThis, kAll, kAllThatAnswer, kAllThatReport, kAllButFailed };
+  void OnNodes(Nodes nodes, Step::Op op, Words args);
   // In place of steps: others are served before the next stage of long work.
   void Yield() { yields_ = true; }
   // No step follows those of this stage.

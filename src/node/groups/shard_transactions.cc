@@ -60,9 +60,10 @@ bool ShardTransactions::has_work() const {
 }
 
 MonoUs ShardTransactions::due() const {
-  const MonoUs due = std::min({look_at_, has_asked_for_all_ ? MonoUs(INT64_MAX) : listen_at_,
-                               coordinator_.due(), receipts_.due(), key_leases_.due(),
-                               leased_replies_.due(), state_->metadata_hold.due()});
+  const MonoUs all_at = has_asked_for_all_ ? MonoUs(INT64_MAX) : std::min(listen_at_, deferred_at_);
+  const MonoUs due =
+      std::min({look_at_, all_at, coordinator_.due(), receipts_.due(), key_leases_.due(),
+                leased_replies_.due(), state_->metadata_hold.due()});
   const bool is_late = due != MonoUs(INT64_MAX) && MustStandStill();
   return is_late ? std::max(due, link_.now() + kTxnRetryUs) : due;
 }
@@ -111,10 +112,16 @@ void ShardTransactions::Deliver(TxnMessage&& message) {
   } else if (message.kind >= TxnMessage::Kind::kAnswer) {
     coordinator_.Receive(std::move(message));
   } else if (message.kind >= TxnMessage::Kind::kNodeCall) {
-    ServeNodeCall(&link_, message);
+    ServeOrDefer(std::move(message), link_.now());
   } else {
     participant_.Receive(std::move(message));
   }
+}
+
+void ShardTransactions::ServeOrDefer(TxnMessage&& node_call, MonoUs arrived) {
+  if (!NodeCallAwaitsIntents(link_, node_call, arrived)) return ServeNodeCall(&link_, node_call);
+  deferred_.emplace_back(std::move(node_call), arrived);
+  deferred_at_ = link_.now() + kIntentLookUs;
 }
 
 // What the shard sends to itself meanwhile waits for the next call: its clients have a turn first.
@@ -127,6 +134,10 @@ void ShardTransactions::WorkOn() {
   std::vector<TxnMessage> arrived = std::exchange(link_.inbox(), {});
   link_.inbox().reserve(std::min(arrived.size(), kInboxRoomMax));
   for (TxnMessage& message : arrived) Deliver(std::move(message));
+  if (!deferred_.empty() && state_->parts.shard->exclusive()) {
+    deferred_at_ = MonoUs(INT64_MAX);
+    for (auto& [call, since] : std::exchange(deferred_, {})) ServeOrDefer(std::move(call), since);
+  }
   const MonoUs now = link_.now();
   if (now >= look_at_) {
     look_at_ = MonoUs(INT64_MAX);
@@ -143,8 +154,8 @@ void ShardTransactions::WorkOn() {
   listeners_.EndTurn();
   if (now >= listen_at_ && state_->parts.shard->exclusive()) listen_at_ = listeners_.Look();
   if (listen_at_ == MonoUs(INT64_MAX) && listeners_.is_needed()) listen_at_ = now + kListenRenewUs;
-  const bool needs_all =
-      now >= listen_at_ || !for_all_shards_.empty() || coordinator_.needs_all_shards();
+  const bool needs_all = now >= std::min(listen_at_, deferred_at_) || !for_all_shards_.empty() ||
+                         coordinator_.needs_all_shards();
   if (!needs_all || std::exchange(has_asked_for_all_, true)) return;
   state_->parts.run_alone([this] {
     has_asked_for_all_ = false;

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "node/coordinator/txn_coordinator.h"
@@ -52,7 +53,7 @@ class ShardTransactions {
 
  private:
   bool is_quiet() const {
-    return look_at_ == MonoUs(INT64_MAX) && listen_at_ == MonoUs(INT64_MAX) &&
+    return look_at_ == MonoUs(INT64_MAX) && listen_at_ == MonoUs(INT64_MAX) && deferred_.empty() &&
            !listeners_.has_flushed() && link_.is_idle() && participant_.is_idle() &&
            coordinator_.is_idle() && receipts_.due() == MonoUs(INT64_MAX) &&
            key_leases_.due() == MonoUs(INT64_MAX) && leased_replies_.due() == MonoUs(INT64_MAX) &&
@@ -63,6 +64,7 @@ class ShardTransactions {
   // Other nodes address a partition's usual shard. Returns true if another has it, and gets the message.
   bool PassOn(TxnMessage* message);
   void Deliver(TxnMessage&& message);
+  void ServeOrDefer(TxnMessage&& node_call, MonoUs arrived);
 
   ShardState* state_;
   TxnLink link_;
@@ -75,6 +77,8 @@ class ShardTransactions {
   Receipts receipts_{state_};
   RemoteListeners listeners_{state_};
   std::vector<TxnMessage> for_all_shards_;
+  std::vector<std::pair<TxnMessage, MonoUs>> deferred_;  // node calls, and when they arrived
+  MonoUs deferred_at_{INT64_MAX};                        // when they are looked at again
   bool has_asked_for_all_ = false;
   MonoUs look_at_{INT64_MAX};
   MonoUs listen_at_{INT64_MAX};

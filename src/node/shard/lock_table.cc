@@ -99,6 +99,22 @@ const LockSet& LockTable::Grant(PartitionId partition, TxnId id, const LockSet& 
   return held;
 }
 
+void LockTable::NotePrepared(PartitionId partition, TxnId id, MonoUs now) {
+  const auto found = partitions_.find(partition);
+  if (found == partitions_.end()) return;
+  const auto holder = found->second.holders.find(id);
+  if (holder != found->second.holders.end()) holder->second.prepared_at = now;
+}
+
+bool LockTable::HasPrepared(MonoUs first, MonoUs last) const {
+  for (const auto& [partition, locks] : partitions_) {
+    for (const auto& [id, holder] : locks.holders) {
+      if (holder.prepared_at >= first && holder.prepared_at <= last) return true;
+    }
+  }
+  return false;
+}
+
 void LockTable::Release(PartitionId partition, TxnId id) {
   const auto found = partitions_.find(partition);
   if (found == partitions_.end()) return;

@@ -57,6 +57,10 @@ class LockTable {
   // Returns all that the transaction holds there.
   const LockSet& Grant(PartitionId partition, TxnId id, const LockSet& wanted, MonoUs now);
   void Release(PartitionId partition, TxnId id);
+  // The transaction has locks there, and its client may get the reply before they are released.
+  void NotePrepared(PartitionId partition, TxnId id, MonoUs now);
+  // Whether a transaction that was prepared within these times still has locks.
+  bool HasPrepared(MonoUs first, MonoUs last) const;
 
   // --- Leases of hot keys (node/leases/): shared locks that are recalled when they are in the way
   // Whether a lease must not begin or be renewed, because of a lock or of a command that waits.
@@ -83,6 +87,7 @@ class LockTable {
   struct Holder {
     LockSet locks;
     MonoUs since;
+    std::optional<MonoUs> prepared_at{};
     bool is_lease = false;
     bool is_recalled = false;
   };

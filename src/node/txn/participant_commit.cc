@@ -61,6 +61,7 @@ void Participant::Lead(PartitionId partition) {
       locks.Merge(LockSetOf(store_.ReadsOf(partition, record.id)));
     if (!IsPlanted(DriverBug::kIntentNotLocked))
       state().locks.Grant(partition, record.id, locks, now);
+    state().locks.NotePrepared(partition, record.id, now);
   }
 }
 
@@ -94,6 +95,7 @@ void Participant::Prepare(const TxnMessage& request, TxnMessage answer) {
     }
     for (KeptEffect& effect : intent.effects) hold.effects.push_back({0, std::move(effect)});
     if (!std::exchange(hold.primary, request.other)) ++state().parts.shared_state->intents;
+    state().locks.NotePrepared(request.partition, request.id, link_->now());
     hold.due = link_->now() + kInDoubtUs;
   }
   if (IsPlanted(DriverBug::kPrepareNotHeld)) return link_->Send(request.from, std::move(answer));

@@ -110,12 +110,8 @@ struct Step {
     // slot, answered by the slot to go on with. The number has `copies` and `stall`
     kAvailable,
   };
-  static constexpr uint64_t kOnlyReports = 1;
   // Whether a step for a node may overtake others, or be overtaken.
-  bool needs_no_order() const {
-    return op == Op::kSearch || op == Op::kFigures ||
-           (op == Op::kNodeCommand && number == kOnlyReports);
-  }
+  bool needs_no_order() const { return op == Op::kSearch || only_reports; }
   bool is_of_interest() const { return op >= Op::kWatch && op <= Op::kAwait; }
   WriteCopies copies() const { return static_cast<WriteCopies>(number & UINT8_MAX); }
   // The receiver's last stall as far as the sender knows (node/shared/stalls.h). 0: it is not checked.
@@ -127,9 +123,9 @@ struct Step {
   bool no_touch = false;
   bool in_script = false;
   bool checks_memory = false;  // the answer is OOM if the node is full
+  bool only_reports = false;   // known to the sender alone, who chooses the way by it
   uint64_t client = 0;
-  // Of kCommand and kFlush it names the step's effects; of kNodeCommand it may be kOnlyReports; of the
-  // others it is an interest.
+  // Of kCommand and kFlush it names the step's effects; of the others an interest.
   uint64_t number = 0;
   Words args{};
   // Told in place of the command's own: it writes back the result of another command.

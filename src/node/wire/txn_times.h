@@ -19,6 +19,9 @@ inline constexpr int64_t kWorkUsMax = 4'000'000;
 inline constexpr int64_t kInDoubtUs = 100'000;
 // So long the erasure of a decision waits for a unit to join.
 inline constexpr int64_t kSettledUs = 1'000'000;
+// A count of keys waits for intents up to this age, and looks at them so often.
+inline constexpr int64_t kIntentAwaitedUs = 500'000;
+inline constexpr int64_t kIntentLookUs = 1000;
 // A forwarded command does not hold up its link for a lock of this age: it is sent again.
 inline constexpr int64_t kLockIsStuckUs = 200'000;
 

@@ -28,6 +28,17 @@ struct Locking {
   LockTable table{4, &pins};
 };
 
+TEST_CASE_FIXTURE(Locking, "a prepared transaction is found by its time until it is released") {
+  table.Grant(partition, first, write, MonoUs(10));
+  CHECK(!table.HasPrepared(MonoUs(0), MonoUs(100)));
+  table.NotePrepared(partition, first, MonoUs(20));
+  CHECK(table.HasPrepared(MonoUs(20), MonoUs(20)));
+  CHECK(!table.HasPrepared(MonoUs(0), MonoUs(19)));
+  CHECK(!table.HasPrepared(MonoUs(21), MonoUs(100)));
+  table.Release(partition, first);
+  CHECK(!table.HasPrepared(MonoUs(0), MonoUs(100)));
+}
+
 TEST_CASE_FIXTURE(Locking, "locks conflict if they overlap and one of them is exclusive") {
   CHECK(!read.Conflicts(read));
   CHECK(read.Conflicts(write));
