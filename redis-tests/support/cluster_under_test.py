@@ -158,19 +158,21 @@ class Cluster:
         with open(self.config, "a", encoding="utf-8") as file:
             file.write("cluster-balance-min-cpu 100\n")
 
-    def start(self):
+    def start(self, *options):
         for node in self.nodes:
-            node.start()
+            node.start(*options)
+
+    def start_placed(self, *options):
+        self.start(*options)
+        self.wait_ok()
+        self.wait_placed()
 
     def start_anew_open_to_former(self):
         """As a new cluster that lets in a node of any earlier release."""
         for node in self.nodes:
             node.kill()
             node.wipe()
-        for node in self.nodes:
-            node.start(*OPEN_TO_FORMER)
-        self.wait_ok()
-        self.wait_placed()
+        self.start_placed(*OPEN_TO_FORMER)
 
     def stop(self, keep=False):
         for node in self.nodes:

@@ -30,11 +30,6 @@ class StandaloneCluster(Cluster):
             ADDRESSES[node.standalone_port] = ADDRESSES[node.port]
         return node
 
-    def start_placed(self):
-        self.start()
-        self.wait_ok()
-        self.wait_placed()
-
     def start_proxy(self, count=3, server_options=""):
         """Returns its port. Only addresses and `server_options` differ from the shipped file. Clients reach the first `count`
         nodes."""

@@ -20,12 +20,10 @@ import statistics
 import subprocess
 import sys
 import tempfile
-import time
 from collections.abc import Callable
 
 from application_loads import Application, Jobs, Rspamd, WordPress
 from drop_in import VALUE, Setup, send_all, start
-from suite.cpu_time import threads_cpu_ns
 
 # Pages, messages or jobs in a round.
 COUNTS = {"page": 100, "scan": 500, "bullmq": 2000, "bullmq-in-slot": 2000, "sidekiq": 4000}
@@ -33,10 +31,9 @@ FLUSH_KEY_COUNTS = (100_000, 1_000_000)
 
 
 def cost_us(application: Application, count: int, setup: Setup) -> float:
-    before = sum(map(threads_cpu_ns, setup.pids))
+    before = sum(setup.cpu_us())
     application.work(setup.ports, count)
-    time.sleep(0.02)  # the copies finish their part
-    return (sum(map(threads_cpu_ns, setup.pids)) - before) / 1000 / count
+    return (sum(setup.cpu_us()) - before) / count
 
 
 def print_row(title: str, measure: Callable[[Setup], float], setups: dict[str, Setup], rounds: int) -> bool:

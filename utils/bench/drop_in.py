@@ -152,6 +152,11 @@ class Setup:
     pids: list[int]
     ports: list[int]
 
+    def cpu_us(self) -> list[float]:
+        """What each process has used so far, once the copies have done their part of the last request."""
+        time.sleep(0.02)
+        return [threads_cpu_ns(pid) / 1000 for pid in self.pids]
+
 
 def wait_for(condition: Callable[[], bool], what: str) -> None:
     end = time.monotonic() + 30
@@ -242,10 +247,9 @@ def measure(setup: Setup, case: Case, requests: list[tuple[bytes, int]], seconds
         for link in links:
             link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         load(links, requests, 0.5)  # while the others had their turns, the groups went to sleep
-        before = [threads_cpu_ns(pid) for pid in setup.pids]
+        before = setup.cpu_us()
         waits = load(links, requests, seconds)
-        time.sleep(0.02)  # the copies finish their part
-        used_us = [(threads_cpu_ns(pid) - was) / 1000 / len(waits) for pid, was in zip(setup.pids, before)]
+        used_us = [(now - was) / len(waits) for now, was in zip(setup.cpu_us(), before)]
     return sum(used_us), max(used_us), statistics.median(waits) * 1e6
 
 

@@ -5,6 +5,8 @@
 #include <optional>
 #include <string>
 
+#include "support/fake_clock.h"
+
 namespace torc {
 namespace {
 
@@ -16,12 +18,12 @@ class SurveyFixture {
     types_.fill(&ops_);
     keyspace_.emplace(&options_, &types_, &feed_);
     survey_.emplace(&*keyspace_, nullptr);
-    AdvanceMs(1'000'000);
+    AdvanceMs(0);
   }
 
   void AdvanceMs(int64_t ms) {
-    now_ms_ += ms;
-    keyspace_->SetNow(UnixMs(now_ms_), ClockKindOf(EvictionPolicy::kAllkeysLru));
+    clock_.AdvanceMs(ms);
+    keyspace_->SetNow(UnixMs(clock_.WallMs()), ClockKindOf(EvictionPolicy::kAllkeysLru));
   }
   void AddKeys(int count) {
     for (const int end = key_count_ + count; key_count_ < end; ++key_count_) {
@@ -51,7 +53,7 @@ class SurveyFixture {
   EffectFeed feed_;
   std::optional<Keyspace> keyspace_;
   std::optional<KeySurvey> survey_;
-  int64_t now_ms_ = 0;
+  FakeClock clock_;
   int key_count_ = 0;
 };
 
