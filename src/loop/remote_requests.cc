@@ -10,7 +10,6 @@
 #include "command/routing.h"
 #include "command/tier/readiness.h"
 #include "loop/fill_waits.h"
-#include "loop/forward/node_forwarder.h"
 #include "store/part_prefetcher.h"
 #include "store/tier/keyspace_tier.h"
 
@@ -214,7 +213,7 @@ void RemoteRequests::HoldServed(RemoteBatch& batch) {
       NoteReplyTooLarge(connection.session());
     if (request.moved_slot != kNoSlot) [[unlikely]] {
       if (request.visit_round != Session::kLeasedReadRound) ++connection.session().visit_round;
-      if (forwarder_ != nullptr && forwarder_->TakesOver(connection, request)) continue;
+      if (take_over_ != nullptr && take_over_(connection, request)) continue;
     }
     if (request.is_sent_back) [[unlikely]] {
       --connection.session().commands;

@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <unordered_map>
 #include <utility>
@@ -24,8 +25,6 @@
 #include "node/groups/shard_groups.h"
 
 namespace torc {
-
-class NodeForwarder;
 
 class RemoteRequests final : private Exchange::Handler {
  public:
@@ -53,8 +52,9 @@ class RemoteRequests final : private Exchange::Handler {
   void Forget(Connection* connection) { std::erase(stalled_, connection); }
   // The reply of a command that ran elsewhere has come.
   void Answer(Connection& connection, uint32_t slot, std::string_view reply);
-  // What another shard cannot run any more goes to the node that can.
-  void ForwardBy(NodeForwarder* forwarder) { forwarder_ = forwarder; }
+  // Is offered each request whose slot has moved to another node. True: it will give the reply.
+  using TakeOver = std::function<bool(Connection&, const RemoteBatch::Request&)>;
+  void OfferMovedTo(TakeOver take_over) { take_over_ = std::move(take_over); }
   ReplyQueue::Spares* spare_slots() { return &spare_slots_; }
 
   // --- Commands of other shards' clients
@@ -134,7 +134,6 @@ class RemoteRequests final : private Exchange::Handler {
   LongCommand* long_command_;
   ConnectionOwner* owner_;
   cluster::ShardGroups* groups_ = nullptr;  // null: this is no cluster's node
-  NodeForwarder* forwarder_ = nullptr;      // null: nothing is forwarded
   std::unique_ptr<Exchange> exchange_;
   ReplyQueue::Spares spare_slots_;
   std::vector<Connection*> stalled_;  // wait for room in the batches to another shard
@@ -147,6 +146,7 @@ class RemoteRequests final : private Exchange::Handler {
   std::unordered_map<uint64_t, size_t> late_clients_;
   bool running_late_ = false;
   bool late_awaits_keys_ = false;  // the first of them did when it was last tried
+  TakeOver take_over_;             // null: nothing is forwarded
 };
 
 }  // namespace torc

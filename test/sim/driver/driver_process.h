@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "loop/all_clients.h"
-#include "loop/shard_loop.h"
+#include "loop/shard/shard_loop.h"
 #include "node/consensus/consensus.h"
 #include "node/groups/shard_groups.h"
 #include "sim/driver/sim_host.h"

@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "base/log.h"
-#include "loop/shard_loop.h"
+#include "loop/shard/shard_loop.h"
 #include "node/groups/put_aside.h"
 
 namespace torc {

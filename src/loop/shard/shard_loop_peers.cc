@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "loop/shard_loop.h"
+#include "loop/shard/shard_loop.h"
 
 namespace torc {
 

@@ -7,7 +7,7 @@
 #include <thread>
 #include <vector>
 
-#include "loop/shard_loop.h"
+#include "loop/shard/shard_loop.h"
 #include "net/event_loop.h"
 #include "torc/status.h"
 

@@ -1,4 +1,4 @@
-#include "loop/shard_loop.h"
+#include "loop/shard/shard_loop.h"
 
 #include <algorithm>
 #include <limits>

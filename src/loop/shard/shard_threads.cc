@@ -1,4 +1,4 @@
-#include "loop/shard_threads.h"
+#include "loop/shard/shard_threads.h"
 
 #include <pthread.h>
 

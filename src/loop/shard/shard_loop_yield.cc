@@ -10,7 +10,7 @@
 
 #include <utility>
 
-#include "loop/shard_loop.h"
+#include "loop/shard/shard_loop.h"
 #include "node/groups/put_aside.h"
 
 namespace torc {

@@ -1,9 +1,10 @@
 // ShardLoop: replies that wait, for the log's disk or until the groups of a cluster have agreed.
 
+#include <functional>
 #include <utility>
 #include <vector>
 
-#include "loop/shard_loop.h"
+#include "loop/shard/shard_loop.h"
 
 namespace torc {
 
@@ -32,7 +33,7 @@ void ShardLoop::JoinCluster(cluster::ShardGroups* groups, std::optional<NodeAcce
                                                                     .remote = &remote_,
                                                                     .access = *std::move(access)});
   shard_->services().forwarder = forwarder_.get();
-  remote_.ForwardBy(forwarder_.get());
+  remote_.OfferMovedTo(std::bind_front(&NodeForwarder::TakesOver, forwarder_.get()));
 }
 
 void ShardLoop::HoldForGroups(const Work& work) {
