@@ -50,6 +50,19 @@ class Shortcuts(AroundLeader):
         self.until(is_leased, 60, self.cluster.logs)
         return replies[-1]
 
+    def transact(self, index, *commands):
+        return self.pipeline(self.links[index], [("MULTI",), *commands, ("EXEC",)])[-1]
+
+    def lease_queue(self, index, *reads):
+        """Until that node runs a MULTI of the reads by itself. Returns the reply."""
+        def is_leased():
+            before = self.total("cluster_stats_transactions")
+            replies.append(self.transact(index, *reads))
+            return self.total("cluster_stats_transactions") == before
+        replies = []
+        self.until(is_leased, 60, self.cluster.logs)
+        return replies[-1]
+
 
 class LeasedCopies(Shortcuts):
     def test_every_kind_of_change_is_seen_by_the_next_read(self):
@@ -118,6 +131,64 @@ class LeasedCopies(Shortcuts):
         self.assertEqual([self.links[1].call("GET", "k"), self.lease(1, "GET", "k")], [b"newer"] * 2)
 
 
+class LeasedQueues(Shortcuts):
+    READS = [("GET", key) for key in KEYS]
+
+    def set_all(self, value):
+        return "MSET", *(word for key in KEYS for word in (key, value))
+
+    def test_a_multi_of_reads_runs_at_any_node_and_answers_as_a_transaction_does(self):
+        for link in self.links:
+            link.call("SELECT", 3)
+        self.pipeline(self.links[0], [self.set_all(1), ("HSET", "h", "f", 1), ("RPUSH", "l", *range(20_000))])
+        reads = [*self.READS, ("HGET", "h", "f"), ("GET", "h"), ("LRANGE", "l", 0, -1), ("MGET", "none", *KEYS), ("TYPE", "l")]
+        expected = self.transact(0, *reads, ("PING",))[:-1]
+        self.assertEqual(expected[:len(KEYS) + 1], [b"1"] * (len(KEYS) + 1))
+        for index in range(3):
+            self.assertEqual(repr(self.lease_queue(index, *reads)), repr(expected))
+        self.links[1].call("CONFIG", "RESETSTAT")
+        self.transact(1, *self.READS, ("GET", "none"))
+        self.assertRegex(self.links[1].call("INFO", "stats"), rb"keyspace_hits:40\r\nkeyspace_misses:1\r")
+
+    def test_it_sees_each_acknowledged_write_and_never_half_of_one(self):
+        self.links[0].call(*self.set_all("first"))
+        for index in 1, 2:
+            self.lease_queue(index, *self.READS)
+        for count in range(30):
+            self.links[count % 3].call(*self.set_all(-count))
+            self.assertEqual(set(self.transact(1 + count % 2, *self.READS)), {b"%d" % -count})
+        self.links[0].send(*map(self.set_all, range(1, 100)))
+        while (values := set(self.transact(1, *self.READS))) != {b"99"}:
+            self.assertEqual(len(values), 1, values)
+
+    def test_watches_and_rights_hold(self):
+        self.links[0].call(*self.set_all(1))
+        self.lease_queue(1, *self.READS)
+        self.links[1].call("WATCH", "other")
+        self.links[0].call("SET", "other", 1)
+        self.assertIsNone(self.transact(1, *self.READS))
+        self.links[1].call("ACL", "SETUSER", "reader", "on", "nopass", "+@all", "~key:*")
+        self.links[1].call("AUTH", "reader", "")
+        self.assertEqual(self.lease_queue(1, *self.READS), [b"1"] * len(KEYS))
+        self.pipeline(self.links[1], [("MULTI",), *self.READS])
+        self.nodes[1].call("ACL", "SETUSER", "reader", "resetkeys", "~key:1*")
+        refused = [str(reply).startswith("NOPERM") for reply in self.links[1].call("EXEC")]
+        self.assertEqual(refused, [not key.startswith("key:1") for key in KEYS])
+
+    def test_misses_are_announced_and_hits_count_for_eviction(self):
+        leader, listener = self.links[0], self.links[2]
+        leader.call("CONFIG", "SET", "maxmemory-policy", "allkeys-lfu", "lfu-log-factor", 0, "lfu-decay-time", 0,
+                    "notify-keyspace-events", "Em")
+        leader.call("SET", "k", "v")
+        self.lease_queue(1, *self.READS)
+        listener.call("SUBSCRIBE", "__keyevent@0__:keymiss")
+        before = leader.call("OBJECT", "FREQ", "k")
+        self.transact(1, ("GET", "k"), ("TTL", "k"), ("GET", "none"), ("GET", "k"))
+        while listener.read()[2] != b"none":
+            pass
+        self.until(lambda: leader.call("OBJECT", "FREQ", "k") == before + 2)
+
+
 class ColdCopies(Shortcuts):
     lines = (*Shortcuts.lines, "maxmemory 40mb", "maxdisk 1gb")
 
@@ -130,6 +201,8 @@ class ColdCopies(Shortcuts):
         for first in range(0, len(names), 50):
             self.assertTrue(self.links[1].call("GET", names[first]) == value)
             self.assertTrue(self.links[1].call("MGET", *names[first + 1:first + 4]) == [value] * 3)
+            for _ in range(2):
+                self.assertTrue(self.transact(1, *(("GET", name) for name in names[first + 4:first + 7])) == [value] * 3)
         self.assertEqual(self.links[1].call("EXISTS", *names), len(names))
 
 

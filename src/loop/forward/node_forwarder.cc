@@ -215,6 +215,8 @@ Route NodeForwarder::Reroute(Session& session, const Command& command, Argv argv
     return AwaitReplies(connection);
   if (route.kind == Route::Kind::kCoordinated) {
     if (session.replies.awaited() > 0) return AwaitReplies(connection);
+    if (command.Has(kRunsQueue))
+      return RouteQueueUnderLease(session, command, argv).value_or(route);
     return RouteUnderLease(connection, command, argv, kNoSlot).value_or(route);
   }
   if (route.kind == Route::Kind::kAvailable) {

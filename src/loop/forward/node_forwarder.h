@@ -103,6 +103,8 @@ class NodeForwarder final : public Forwarder {
   // The route of a read that this node can answer under a lease, if it overtakes no command on its keys.
   std::optional<Route> RouteUnderLease(Connection& connection, const Command& command, Argv argv,
                                        int slot);
+  // The same for an EXEC over several slots, when no reply is awaited.
+  std::optional<Route> RouteQueueUnderLease(Session& session, const Command& exec, Argv argv) const;
   bool SendsToCopy(Connection& connection, const Command& command, Argv argv, int slot);
   // Whether a command of that slot could overtake a read that SendsToCopy has sent.
   static bool FollowsCopyRead(Connection& connection, int slot);

@@ -30,6 +30,20 @@ std::optional<Route> NodeForwarder::RouteUnderLease(Connection& connection, cons
   return std::nullopt;
 }
 
+std::optional<Route> NodeForwarder::RouteQueueUnderLease(Session& session, const Command& exec,
+                                                         Argv argv) const {
+  cluster::LocalReads& reads = parts_.groups->transactions().local_reads();
+  if (!reads.CoversQueue(session)) return std::nullopt;
+  reads.NoteDemand(session.transaction->size());
+  if (Router* const router = parts_.shard->services().router) {
+    if (!reads.MayAdmitQueue(session)) return std::nullopt;
+    const Route::Kind kind = router->RouteOf(session, exec, argv, {});
+    if (kind != Route::Kind::kLocal) return Route{.kind = kind};
+  }
+  if (!reads.AdmitQueue(session)) return std::nullopt;
+  return Route{.kind = Route::Kind::kCurrent};
+}
+
 // If the key is not current at that shard, the read comes back to TakesOver.
 bool NodeForwarder::SendsToCopy(Connection& connection, const Command& command, Argv argv,
                                 int slot) {

@@ -16,6 +16,26 @@ namespace {
 constexpr int64_t kNearDeadlineMs = 100;
 constexpr size_t kKeptKeysMax = 1024;
 
+// Whether holds(text) for each key of the call.
+bool AllKeys(const Command& command, Argv argv, const auto& holds) {
+  if (command.has_one_key) return holds(argv[FirstKeyPosition(command, argv.size())]);
+  const auto keys = KeysOf(command, argv);
+  return keys.has_value() && std::ranges::all_of(*keys, [&](const KeyArgument& key) {
+           return holds(argv[key.position]);
+         });
+}
+
+// Whether holds(command, text) for each key of the queue.
+bool AllKeys(const Transaction& queue, const auto& holds) {
+  std::vector<std::string_view> views;
+  for (size_t i = 0; i < queue.size(); ++i) {
+    const Command& command = queue.command(i);
+    const auto of_command = [&](std::string_view text) { return holds(command, text); };
+    if (!AllKeys(command, queue.Args(i, &views), of_command)) return false;
+  }
+  return true;
+}
+
 }  // namespace
 
 // Without a BusyHost no command yields: the copies change between turns, whatever is locked.
@@ -35,6 +55,7 @@ LocalReads::LocalReads(ShardState* state)
   services_.keyspace = own.keyspace;
   services_.eviction = own.eviction;
   services_.feed = own.feed;
+  services_.dispatcher = own.dispatcher;
   services_.cluster_version = own.cluster_version;
 }
 
@@ -48,6 +69,18 @@ bool LocalReads::Covers(const Session& session, const Command& command) const {
   return (only_looks || IsOfTimelessType(command)) && state_->parts.options->reads_by_lease &&
          session.tracking == nullptr && session.forward_round == 0 && !session.reads_copy &&
          !state_->parts.shard->services().process->monitors->any();
+}
+
+bool LocalReads::CoversQueue(const Session& session) const {
+  if (!session.watches.empty() ||
+      (session.cluster != nullptr && session.cluster->watches != nullptr))
+    return false;
+  const Transaction& queue = *session.transaction;
+  for (size_t i = 0; i < queue.size(); ++i) {
+    const bool is_judged = i > 0 && &queue.command(i) == &queue.command(i - 1);
+    if (!is_judged && !Covers(session, queue.command(i))) return false;
+  }
+  return true;
 }
 
 bool LocalReads::IsLeased(PartitionId partition, MonoUs now) const {
@@ -65,12 +98,15 @@ bool LocalReads::IsCurrentAtCopy(const KeyRef& key, MonoUs now) const {
          state_->parts.shared_state->copy_faults.Of(key.partition) == 0;
 }
 
-bool LocalReads::AddKey(DbIndex db, std::string_view text, MonoUs now) {
+bool LocalReads::AddKey(const Session& session, const Command& command, std::string_view text,
+                        MonoUs now) {
   const KeyRef key = state_->parts.shard->keyspace().Ref(text);
-  if (!state_->Holds(key.partition) || !state_->available.IsPlainlyStrong(db, text)) return false;
+  if (!state_->Holds(key.partition) || !state_->available.IsPlainlyStrong(session.db, text))
+    return false;
+  const bool is_used = !session.no_touch && command.spec.group != torc::Group::kGeneric;
   ShardState& owner = state_->Of(key.partition);
   if (IsCurrentAtCopy(key, now)) {
-    keys_.push_back({key, owner.copy_shard.get(), true});
+    keys_.push_back({key, owner.copy_shard.get(), true, is_used});
     return true;
   }
   const LocalGroup& group = owner.groups[key.partition.value()];
@@ -96,49 +132,69 @@ bool LocalReads::FindEntry(DbIndex db, Key* key) const {
 
 bool LocalReads::FindCurrent(const Session& session, const Command& command, Argv argv,
                              MonoUs now) {
-  constexpr size_t kTogether = 64;
   keys_.clear();
-  if (command.has_one_key) {
-    return AddKey(session.db, argv[FirstKeyPosition(command, argv.size())], now) &&
-           FindEntry(session.db, keys_.data()) &&
-           !(command.Has(kMayYield) && keys_[0].source->IsLong(session, command, argv));
-  }
-  for (const KeyArgument& key : KeysOf(command, argv).value_or(std::vector<KeyArgument>())) {
-    if (!AddKey(session.db, argv[key.position], now)) return false;
-  }
+  const auto add = [&](std::string_view text) { return AddKey(session, command, text, now); };
+  if (!AllKeys(command, argv, add)) return false;
+  if (!command.has_one_key) return FindEntries(session.db);
+  return FindEntry(session.db, keys_.data()) &&
+         !(command.Has(kMayYield) && keys_[0].source->IsLong(session, command, argv));
+}
+
+bool LocalReads::FindEntries(DbIndex db) {
+  constexpr size_t kTogether = 64;
   for (size_t i = 0; i < keys_.size(); ++i) {
     if (i % kTogether == 0) {
       EntryTable::Prefetch(std::min(kTogether, keys_.size() - i), [&](size_t ahead) {
-        return keys_[i + ahead].source->keyspace().Seek(session.db, keys_[i + ahead].ref);
+        return keys_[i + ahead].source->keyspace().Seek(db, keys_[i + ahead].ref);
       });
     }
-    if (!FindEntry(session.db, &keys_[i])) return false;
+    if (!FindEntry(db, &keys_[i])) return false;
   }
   return !keys_.empty();
 }
 
-void LocalReads::Open(const Session& session, const Command& command, MonoUs now) {
+void LocalReads::Open(DbIndex db, MonoUs now) {
   const AccessClock& clock = services_.keyspace->access_clock();
-  const bool touches = !session.no_touch && command.spec.group != torc::Group::kGeneric;
   for (const Key& key : keys_) {
     Keyspace& keyspace = key.source->keyspace();
     dataset_.SetOwner(key.ref.partition, &keyspace);
     if (!key.is_copy) continue;
     ++unpublished_reads_;
     if (keyspace.now() != clock.now()) keyspace.SetNow(clock.now(), clock.kind());
-    if (touches) touches_.Add(session.db, key.ref, key.entry, now);
+    if (key.is_used) touches_.Add(db, key.ref, key.entry, now);
   }
 }
 
-// Each key has been current since before the first was judged, so all are current at that instant.
 bool LocalReads::Admit(const Session& session, const Command& command, Argv argv) {
   const MonoUs now = state_->parts.now();
+  return FindCurrent(session, command, argv, now) && AdmitKeys(session.db, now);
+}
+
+bool LocalReads::MayAdmitQueue(const Session& session) const {
+  const MonoUs now = state_->parts.now();
+  return AllKeys(*session.transaction, [&](const Command& /*command*/, std::string_view text) {
+    return MayAnswer(services_.keyspace->Ref(text), now);
+  });
+}
+
+// No command of a transaction yields, so a long one is no obstacle.
+bool LocalReads::AdmitQueue(const Session& session) {
+  const MonoUs now = state_->parts.now();
+  const auto add = [&](const Command& command, std::string_view text) {
+    return AddKey(session, command, text, now);
+  };
+  keys_.clear();
+  return AllKeys(*session.transaction, add) && FindEntries(session.db) &&
+         AdmitKeys(session.db, now);
+}
+
+// Each key has been current since before the first was judged, so all are current at that instant.
+bool LocalReads::AdmitKeys(DbIndex db, MonoUs now) {
   const auto is_proven = [&](const Key& key) {
     return key.is_copy || state_->parts.shared_state->LeaseHolds(key.ref.partition, now);
   };
-  if (!FindCurrent(session, command, argv, now) || !std::ranges::all_of(keys_, is_proven))
-    return false;
-  Open(session, command, now);
+  if (!std::ranges::all_of(keys_, is_proven)) return false;
+  Open(db, now);
   // INFO does not show what the copies count.
   KeyspaceStats& stats = services_.keyspace->stats();
   for (const Key& key : keys_) {

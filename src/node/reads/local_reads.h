@@ -27,6 +27,11 @@ class LocalReads {
   // For a command that it Covers: whether all keys are current in the shards at hand. If so the read is
   // counted, and must run at once, with services().
   bool Admit(const Session& session, const Command& command, Argv argv);
+  // The same for the EXEC of a transaction that only reads and watches nothing.
+  bool CoversQueue(const Session& session) const;
+  // Whether AdmitQueue may succeed once the shards of the queue's keys are at hand.
+  bool MayAdmitQueue(const Session& session) const;
+  bool AdmitQueue(const Session& session);
   const Services& services() const { return services_; }
   // Whether any shard of this node has a lease on its copy of the partition.
   bool IsLeased(PartitionId partition, MonoUs now) const;
@@ -76,20 +81,24 @@ class LocalReads {
     KeyRef ref;
     Shard* source = nullptr;  // the shard that serves its partition, or that one's copies
     bool is_copy = false;
+    bool is_used = false;  // the read counts for eviction
     const Entry* entry = nullptr;
   };
 
   // Fills keys_. False unless there are keys, and all are current.
   bool FindCurrent(const Session& session, const Command& command, Argv argv, MonoUs now);
-  bool AddKey(DbIndex db, std::string_view text, MonoUs now);
+  bool AddKey(const Session& session, const Command& command, std::string_view text, MonoUs now);
   bool IsCurrentAtCopy(const KeyRef& key, MonoUs now) const;
   // False if the key may be on disk, or its deadline is too near.
   bool FindEntry(DbIndex db, Key* key) const;
+  bool FindEntries(DbIndex db);
+  // The rest of Admit, for current keys_.
+  bool AdmitKeys(DbIndex db, MonoUs now);
   // Runs the read on keys_, and leaves it to the client's node to count hits and misses.
   void RunForOther(Session& reader, const Command& command, Argv argv, TxnMessage* answer);
   void NoteAges(PartitionId partition, UnitNumber number);
   // Makes services() reach keys_, and notes their use for eviction.
-  void Open(const Session& session, const Command& command, MonoUs now);
+  void Open(DbIndex db, MonoUs now);
 
   ShardState* state_;
   SharedLeases* shared_;

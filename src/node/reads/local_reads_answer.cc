@@ -69,7 +69,7 @@ void LocalReads::Answer(const TxnMessage& read) {
         state_->touched.Add(key.ref.partition);
     }
     answer.age_us = static_cast<uint64_t>(now - changed_by);
-    Open(reader, *command, now);
+    Open(reader.db, now);
     RunForOther(reader, *command, argv, &answer);
   }
   state_->txn_link->SendWhenKept(read.from, std::move(answer), TxnLink::IfLost::kEmptied);
