@@ -128,9 +128,12 @@ void DriverClients::ReadAnywhere(uint32_t key, uint32_t other_key) {
   std::vector<Access> reads = {AccessOf(key, false)};
   const bool reads_both =
       mix_.across_slots > 0 && key != other_key && std::min(key, other_key) >= kKeys / 2;
-  if (reads_both) reads.push_back(AccessOf(other_key, false));
-  Begin(static_cast<uint32_t>(leaders_.size()) + one_off_count_++, std::move(reads),
-        reads_both ? Form::kGetMany : Form::kForwarded);
+  Form form = Form::kForwarded;
+  if (reads_both) {
+    reads.push_back(AccessOf(other_key, false));
+    form = world_->rng.Chance(0.25) ? Form::kMulti : Form::kGetMany;
+  }
+  Begin(static_cast<uint32_t>(leaders_.size()) + one_off_count_++, std::move(reads), form);
 }
 
 void DriverClients::StartHotReads() {
