@@ -215,7 +215,7 @@ Route NodeForwarder::Reroute(Session& session, const Command& command, Argv argv
     return AwaitReplies(connection);
   if (route.kind == Route::Kind::kCoordinated) {
     if (session.replies.awaited() > 0) return AwaitReplies(connection);
-    if (command.Has(kRunsQueue))
+    if (session.transaction != nullptr && command.Has(kRunsQueue))
       return RouteQueueUnderLease(session, command, argv).value_or(route);
     return RouteUnderLease(connection, command, argv, kNoSlot).value_or(route);
   }
