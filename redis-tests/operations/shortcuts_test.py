@@ -54,7 +54,7 @@ class Shortcuts(AroundLeader):
         return self.pipeline(self.links[index], [("MULTI",), *commands, ("EXEC",)])[-1]
 
     def lease_queue(self, index, *reads):
-        """Until that node runs a MULTI of the reads by itself. Returns the reply."""
+        """Until that node runs a MULTI of the reads without locks. Returns the reply."""
         def is_leased():
             before = self.total("cluster_stats_transactions")
             replies.append(self.transact(index, *reads))
@@ -133,6 +133,11 @@ class LeasedCopies(Shortcuts):
 
 class LeasedQueues(Shortcuts):
     READS = [("GET", key) for key in KEYS]
+    several_keys = (("MGET", "key:none", *KEYS),)
+
+    def warm_up(self, index):
+        """An MGET within a MULTI needs leases, so with it the node has them afterwards."""
+        return self.lease_queue(index, *self.READS, *self.several_keys)[:len(KEYS)]
 
     def set_all(self, value):
         return "MSET", *(word for key in KEYS for word in (key, value))
@@ -141,7 +146,7 @@ class LeasedQueues(Shortcuts):
         for link in self.links:
             link.call("SELECT", 3)
         self.pipeline(self.links[0], [self.set_all(1), ("HSET", "h", "f", 1), ("RPUSH", "l", *range(20_000))])
-        reads = [*self.READS, ("HGET", "h", "f"), ("GET", "h"), ("LRANGE", "l", 0, -1), ("MGET", "none", *KEYS), ("TYPE", "l")]
+        reads = [*self.READS, ("HGET", "h", "f"), ("GET", "h"), ("LRANGE", "l", 0, -1), *self.several_keys, ("TYPE", "l")]
         expected = self.transact(0, *reads, ("PING",))[:-1]
         self.assertEqual(expected[:len(KEYS) + 1], [b"1"] * (len(KEYS) + 1))
         for index in range(3):
@@ -153,7 +158,7 @@ class LeasedQueues(Shortcuts):
     def test_it_sees_each_acknowledged_write_and_never_half_of_one(self):
         self.links[0].call(*self.set_all("first"))
         for index in 1, 2:
-            self.lease_queue(index, *self.READS)
+            self.warm_up(index)
         for count in range(30):
             self.links[count % 3].call(*self.set_all(-count))
             self.assertEqual(set(self.transact(1 + count % 2, *self.READS)), {b"%d" % -count})
@@ -163,13 +168,13 @@ class LeasedQueues(Shortcuts):
 
     def test_watches_and_rights_hold(self):
         self.links[0].call(*self.set_all(1))
-        self.lease_queue(1, *self.READS)
+        self.warm_up(1)
         self.links[1].call("WATCH", "other")
         self.links[0].call("SET", "other", 1)
         self.assertIsNone(self.transact(1, *self.READS))
         self.links[1].call("ACL", "SETUSER", "reader", "on", "nopass", "+@all", "~key:*")
         self.links[1].call("AUTH", "reader", "")
-        self.assertEqual(self.lease_queue(1, *self.READS), [b"1"] * len(KEYS))
+        self.assertEqual(self.warm_up(1), [b"1"] * len(KEYS))
         self.pipeline(self.links[1], [("MULTI",), *self.READS])
         self.nodes[1].call("ACL", "SETUSER", "reader", "resetkeys", "~key:1*")
         refused = [str(reply).startswith("NOPERM") for reply in self.links[1].call("EXEC")]
@@ -177,16 +182,30 @@ class LeasedQueues(Shortcuts):
 
     def test_misses_are_announced_and_hits_count_for_eviction(self):
         leader, listener = self.links[0], self.links[2]
-        leader.call("CONFIG", "SET", "maxmemory-policy", "allkeys-lfu", "lfu-log-factor", 0, "lfu-decay-time", 0,
-                    "notify-keyspace-events", "Em")
+        leader.call("CONFIG", "SET", "maxmemory-policy", "allkeys-lfu", "lfu-log-factor", 0, "lfu-decay-time", 0)
         leader.call("SET", "k", "v")
-        self.lease_queue(1, *self.READS)
+        self.warm_up(1)
+        leader.call("CONFIG", "SET", "notify-keyspace-events", "Em")
         listener.call("SUBSCRIBE", "__keyevent@0__:keymiss")
         before = leader.call("OBJECT", "FREQ", "k")
         self.transact(1, ("GET", "k"), ("TTL", "k"), ("GET", "none"), ("GET", "k"))
         while listener.read()[2] != b"none":
             pass
         self.until(lambda: leader.call("OBJECT", "FREQ", "k") == before + 2)
+
+
+class QueuesInOneRound(LeasedQueues):
+    count = 4
+    lines = (*Shortcuts.lines, "cluster-copies 2")
+    several_keys = ()
+
+    def test_resp3_replies_and_large_ones_are_those_of_a_transaction(self):
+        self.links[0].call("HSET", "h", "f", 1)
+        self.links[0].call("SET", "large", b"x" * (3 << 20))
+        self.assertEqual([len(value) for value in self.transact(1, *[("GET", "large")] * 6, ("HKEYS", "h"))], [3 << 20] * 6 + [1])
+        self.links[1].call("HELLO", 3)
+        reads = [("HGETALL", "h"), ("SMEMBERS", "none"), *self.READS]
+        self.assertEqual(self.lease_queue(1, *reads), self.transact(1, *reads, ("PING",))[:-1])
 
 
 class ColdCopies(Shortcuts):

@@ -184,6 +184,16 @@ void ConcludeAlone(TxnLink* link, const std::optional<std::string>& user_name,
   link->EndRun();
 }
 
+void ConcludeReads(TxnLink* link, Session& client, const TxnRequest& request,
+                   const Words& replies) {
+  Conclusion conclusion(link, &client, request);
+  client.transaction->executing = true;
+  conclusion.reply().Array(request.items.size());
+  for (size_t i = 0; i < request.items.size(); ++i)
+    conclusion.RunKnown(*request.items[i].command, request.items[i].args, replies[i]);
+  conclusion.RunItself({});
+}
+
 void GiveKeptReply(TxnLink* link, Session& client, const KeptReply& kept) {
   client.replies.bytes().Append(kept.bytes);
   client.replies.HoldNew(kept.awaited);

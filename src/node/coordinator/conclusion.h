@@ -26,6 +26,8 @@ void ConcludeWith(TxnLink* link, Session& client, const TxnRequest& request, Txn
 // The same changes for a client that has gone meanwhile. `user_name`: nothing if it had all rights.
 void ConcludeAlone(TxnLink* link, const std::optional<std::string>& user_name,
                    const TxnRequest& request, TxnProgram* program);
+// A queue of reads has got these replies without a transaction.
+void ConcludeReads(TxnLink* link, Session& client, const TxnRequest& request, const Words& replies);
 void GiveKeptReply(TxnLink* link, Session& client, const KeptReply& kept);
 // It has had no effect: `reply` is an error or nil.
 void ConcludeWithout(TxnLink* link, Session& client, const TxnRequest& request,

@@ -51,7 +51,10 @@ CoordinatedCommand::CoordinatedCommand(const CoordinatorParts* parts, uint64_t n
     return NeedsMetadataLock(parts->link->state(), *item.command);
   });
   if (needs_metadata_lock_ && user_ != nullptr) user_name_ = user_->name();
-  if (request_.is_queue) return;
+  if (request_.is_queue) {
+    BeginQueueRead();
+    return;
+  }
   const TxnRequest::Item& item = request_.items[0];
   if (IsMatchDeletion(*item.command)) {
     deletion_ = std::make_unique<MatchDeletion>(parts->link->state().parts.shard->services(),
@@ -73,6 +76,17 @@ CoordinatedCommand::CoordinatedCommand(const CoordinatorParts* parts, uint64_t n
                             {std::string(key), blocking->takes ? "1" : "0"});
   }
   if (blocking->timeout_us != 0) wait_until_ = began_at_ + blocking->timeout_us;
+}
+
+void CoordinatedCommand::BeginQueueRead() {
+  if (request_.is_too_large || !OneRoundRead::CoversQueue(parts_->link->state(), *client_)) return;
+  std::vector<OneRoundRead::Queued> queue;
+  queue.reserve(request_.items.size());
+  for (const TxnRequest::Item& item : request_.items) {
+    if (!item.refusal.empty()) return;
+    queue.push_back({item.command, &item.args});
+  }
+  read_.emplace(parts_->link, TxnId{parts_->origin, number_}, *client_, std::move(queue));
 }
 
 void CoordinatedCommand::Abandon() {
@@ -225,8 +239,10 @@ std::optional<CoordinatedCommand::Next> CoordinatedCommand::AdvanceRead(MonoUs n
   const OneRoundRead::Progress progress = HasLostRights() ? kFailed : read_->Advance(now);
   due_ = progress == kWaits ? read_->due() : now;
   if (progress == kWaits) return Next::kWait;
-  if (progress == kDone) reply_ = read_->TakeReply();
-  if (const FillNote& note = read_->fill_note(); note.awaited != 0 || !note.taken.empty()) {
+  if (progress == kDone && request_.is_queue) read_replies_ = read_->TakeReplies();
+  if (progress == kDone) reply_ = request_.is_queue ? "" : std::move(read_->TakeReplies()[0]);
+  const FillNote& note = read_->fill_note();
+  if (!request_.is_queue && (note.awaited != 0 || !note.taken.empty())) {
     std::vector<std::string_view> args = ViewsOf(request_.items[0].args);
     args[0] = request_.items[0].command->called;
     if (TakeFillNote(*client_, note, args) && progress == kDone) {
@@ -427,6 +443,8 @@ CoordinatedCommand::Next CoordinatedCommand::Conclude() {
   const bool has_postponed = client.cluster->postponed.has_value() && !kept_.has_value();
   if (kept_.has_value()) {
     GiveKeptReply(parts_->link, client, *kept_);
+  } else if (!read_replies_.empty()) {
+    ConcludeReads(parts_->link, client, request_, read_replies_);
   } else if (reply_.has_value()) {
     ConcludeWithout(parts_->link, client, request_, *reply_);
   } else {

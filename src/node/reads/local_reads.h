@@ -84,6 +84,11 @@ class LocalReads {
     bool is_used = false;  // the read counts for eviction
     const Entry* entry = nullptr;
   };
+  // A step of a kRead.
+  struct Read {
+    const Command* command;
+    std::vector<std::string_view> argv;
+  };
 
   // Fills keys_. False unless there are keys, and all are current.
   bool FindCurrent(const Session& session, const Command& command, Argv argv, MonoUs now);
@@ -94,8 +99,11 @@ class LocalReads {
   bool FindEntries(DbIndex db);
   // The rest of Admit, for current keys_.
   bool AdmitKeys(DbIndex db, MonoUs now);
-  // Runs the read on keys_, and leaves it to the client's node to count hits and misses.
-  void RunForOther(Session& reader, const Command& command, Argv argv, TxnMessage* answer);
+  // Empty unless all steps are reads that it Covers.
+  std::vector<Read> ReadsOf(const Session& reader, const TxnMessage& read) const;
+  bool FindCurrent(const Session& reader, const std::vector<Read>& reads, MonoUs now);
+  // Runs the reads on keys_, and leaves it to the client's node to count hits and misses.
+  void RunForOther(Session& reader, const std::vector<Read>& reads, TxnMessage* answer);
   void NoteAges(PartitionId partition, UnitNumber number);
   // Makes services() reach keys_, and notes their use for eviction.
   void Open(DbIndex db, MonoUs now);

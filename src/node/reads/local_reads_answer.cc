@@ -1,8 +1,11 @@
 // LocalReads: this node's part of a OneRoundRead.
 
 #include <algorithm>
+#include <memory>
+#include <tuple>
 #include <utility>
 
+#include "command/key_extraction.h"
 #include "node/reads/local_reads.h"
 #include "node/shard/txn_link.h"
 #include "node/wire/call_keys.h"
@@ -27,33 +30,63 @@ void LocalReads::NoteUnleased(MonoUs now) {
 
 bool LocalReads::HoldsKeysOf(const TxnMessage& read) const {
   if (read.steps.empty() || read.steps[0].args.empty()) return true;
+  if (read.steps[0].in_script) return false;
   return std::ranges::all_of(std::span(read.steps[0].args).subspan(1),
                              [this](const std::string& key) {
                                return state_->Holds(services_.keyspace->Ref(key).partition);
                              });
 }
 
+std::vector<LocalReads::Read> LocalReads::ReadsOf(const Session& reader,
+                                                  const TxnMessage& read) const {
+  const bool is_queue = reader.transaction != nullptr;
+  std::vector<Read> reads;
+  reads.reserve(read.steps.size());
+  for (const Step& step : read.steps) {
+    std::vector<std::string_view> argv = ViewsOf(step.args);
+    const Command* const command = CommandOf(*state_->parts.commands, argv);
+    if (command == nullptr || !Covers(reader, *command) ||
+        (is_queue ? !command->has_one_key : !reads.empty()))
+      return {};
+    reads.push_back({command, std::move(argv)});
+  }
+  return reads;
+}
+
+bool LocalReads::FindCurrent(const Session& reader, const std::vector<Read>& reads, MonoUs now) {
+  if (reader.transaction == nullptr)
+    return FindCurrent(reader, *reads[0].command, reads[0].argv, now);
+  const auto add = [&](const Read& read) {
+    const size_t position = FirstKeyPosition(*read.command, read.argv.size());
+    return AddKey(reader, *read.command, read.argv[position], now);
+  };
+  keys_.clear();
+  return std::ranges::all_of(reads, add) && FindEntries(reader.db);
+}
+
 void LocalReads::Answer(const TxnMessage& read) {
   if (read.steps.empty() || read.steps[0].args.empty()) return;
   const Step& step = read.steps[0];
-  const std::vector<std::string_view> argv = ViewsOf(step.args);
-  const Command* const command = CommandOf(*state_->parts.commands, argv);
   const MonoUs now = state_->parts.now();
   Session reader;
   reader.visiting = true;
   reader.db = step.db;
   reader.protocol = step.protocol;
   reader.no_touch = step.no_touch;
+  if (step.in_script) {
+    reader.transaction = std::make_unique<Transaction>();
+    reader.transaction->executing = true;
+  }
+  const std::vector<Read> reads = ReadsOf(reader, read);
   TxnMessage answer{.kind = TxnMessage::Kind::kReadAnswer, .id = read.id, .serial = read.serial};
   if (step.number != 0 && state_->parts.live->copy_lease_reads_per_s > 0 &&
       state_->parts.options->reads_by_lease)
     shared_->wanted_until_us = now.value() + kLeasesWantedUs;
   const PauseState& pause = state_->parts.shard->pause();
-  if (command == nullptr || !Covers(reader, *command) ||
-      step.db.value() >= DatabasesOfNode(state_->parts.options->command) ||
+  if (reads.empty() || step.db.value() >= DatabasesOfNode(state_->parts.options->command) ||
       (pause.mode == PauseMode::kAll && pause.ActiveAt(state_->parts.shard->now()))) {
     answer.verdict = TxnMessage::Verdict::kLost;
-  } else if (!FindCurrent(reader, *command, argv, now)) {
+  } else if (!FindCurrent(reader, reads, now)) {
     // FindCurrent stops at the first key that has no source.
     const bool is_unleased = !keys_.empty() && !IsLeased(keys_.back().ref.partition, now) &&
                              !state_->GroupOf(keys_.back().ref.partition).leading;
@@ -70,28 +103,39 @@ void LocalReads::Answer(const TxnMessage& read) {
     }
     answer.age_us = static_cast<uint64_t>(now - changed_by);
     Open(reader.db, now);
-    RunForOther(reader, *command, argv, &answer);
+    RunForOther(reader, reads, &answer);
   }
   state_->txn_link->SendWhenKept(read.from, std::move(answer), TxnLink::IfLost::kEmptied);
 }
 
-void LocalReads::RunForOther(Session& reader, const Command& command, Argv argv,
-                             TxnMessage* answer) {
-  ChangeRecord none;
-  ReplyWriter reply(&reader.replies.bytes(), reader.protocol);
-  reply.Limit(kAnsweredBytesMax);
-  CommandContext context(command, argv, reader, reply, state_->parts.shard->now(), services_,
-                         &none);
-  command.handler(context, ArgCursor(argv, 1));
+void LocalReads::RunForOther(Session& reader, const std::vector<Read>& reads, TxnMessage* answer) {
+  std::vector<std::tuple<KeyspaceStats*, uint64_t, uint64_t>> counted;  // hits and misses so far
   for (const Key& key : keys_) {
-    KeyspaceStats& stats = key.source->keyspace().stats();
-    --(key.entry != nullptr ? stats.hits : stats.misses);
+    KeyspaceStats* const stats = &key.source->keyspace().stats();
+    if (std::ranges::none_of(counted, [=](const auto& of) { return std::get<0>(of) == stats; }))
+      counted.emplace_back(stats, stats->hits, stats->misses);
     answer->hit_count += key.entry != nullptr ? 1 : 0;
   }
-  if (reply.is_over_limit()) {
-    answer->verdict = TxnMessage::Verdict::kTooLarge;
-  } else {
-    answer->answers.emplace_back(reader.replies.bytes().view());
+  ChangeRecord none;
+  Buffer& out = reader.replies.bytes();
+  ReplyWriter reply(&out, reader.protocol);
+  reply.Limit(kAnsweredBytesMax);
+  answer->answers.reserve(reads.size());
+  for (const Read& read : reads) {
+    const size_t from = out.size();
+    CommandContext context(*read.command, read.argv, reader, reply, state_->parts.shard->now(),
+                           services_, &none);
+    read.command->handler(context, ArgCursor(read.argv, 1));
+    if (reply.is_over_limit()) {
+      answer->verdict = TxnMessage::Verdict::kTooLarge;
+      answer->answers.clear();
+      break;
+    }
+    answer->answers.emplace_back(out.view().substr(from));
+  }
+  for (const auto& [stats, hits, misses] : counted) {
+    stats->hits = hits;
+    stats->misses = misses;
   }
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/cluster_version.h"
 #include "cluster/clock_rates.h"
+#include "command/key_extraction.h"
 #include "command/pool/fill_read.h"
 #include "node/reads/local_reads.h"
 #include "node/wire/call_keys.h"
@@ -20,14 +21,26 @@ constexpr int kReadRoundsMax = 3;
 constexpr int64_t kReadRoundUs = 200'000;
 constexpr int64_t kReadRoundUsPerKey = 5;
 
+// A round that is repeated would send keymiss events twice.
+bool MayReadInRounds(const ShardState& state) {
+  const NotificationOptions& events = state.parts.options->notifications;
+  return state.cluster_map.Has(kFeatureShardCalls) &&
+         events.classes.find(static_cast<char>(EventClass::kKeyMiss)) == std::string::npos;
+}
+
 }  // namespace
 
-// A round that is repeated would send keymiss events twice.
 bool OneRoundRead::Covers(const ShardState& state, const Session& client, const Command& command) {
-  const NotificationOptions& events = state.parts.options->notifications;
   return command.spec.tips.starts_with("REQUEST_POLICY:MULTI_SHARD") &&
-         state.reads->Covers(client, command) && state.cluster_map.Has(kFeatureShardCalls) &&
-         events.classes.find(static_cast<char>(EventClass::kKeyMiss)) == std::string::npos;
+         state.reads->Covers(client, command) && MayReadInRounds(state);
+}
+
+bool OneRoundRead::CoversQueue(const ShardState& state, const Session& client) {
+  const Transaction& queue = *client.transaction;
+  for (size_t i = 0; i < queue.size(); ++i) {
+    if (!queue.command(i).has_one_key) return false;
+  }
+  return queue.size() > 0 && state.reads->CoversQueue(client) && MayReadInRounds(state);
 }
 
 OneRoundRead::OneRoundRead(TxnLink* link, TxnId id, const Session& client, const Words* args)
@@ -37,6 +50,33 @@ OneRoundRead::OneRoundRead(TxnLink* link, TxnId id, const Session& client, const
              .protocol = static_cast<uint8_t>(client.protocol),
              .no_touch = client.no_touch},
       args_(args) {}
+
+OneRoundRead::OneRoundRead(TxnLink* link, TxnId id, const Session& client,
+                           std::vector<Queued> queue)
+    : OneRoundRead(link, id, client, nullptr) {
+  queue_ = std::move(queue);
+  blank_.in_script = true;
+}
+
+const std::string& OneRoundRead::KeyAt(size_t index) const {
+  if (queue_.empty()) return (*args_)[index + 1];
+  const Words& args = *queue_[index].args;
+  return args[FirstKeyPosition(*queue_[index].command, args.size())];
+}
+
+void OneRoundRead::AddKeyTo(Part* part, size_t index) const {
+  ++part->key_count;
+  if (!queue_.empty()) {
+    part->steps.emplace_back(blank_).args = *queue_[index].args;
+    return;
+  }
+  if (part->steps.empty()) {
+    Words& args = part->steps.emplace_back(blank_).args;
+    args.reserve(args_->size() / parts_.size() + 1);
+    args.push_back(args_->front());
+  }
+  part->steps[0].args.push_back(KeyAt(index));
+}
 
 OneRoundRead::Part* OneRoundRead::PartFor(const KeyRef& key, MonoUs now) {
   const ShardState& state = link_->state();
@@ -55,14 +95,11 @@ OneRoundRead::Part* OneRoundRead::PartFor(const KeyRef& key, MonoUs now) {
       if (part == parts_.end() || state.cluster_map.nodes[replica].distance_us > 0 ||
           state.cluster_map.nodes[place].distance_us > 0)
         continue;
-      part->step.number = 1;
+      part->asks_copies = true;
       return &*part;
     }
   }
-  Part& part = parts_.emplace_back(Part{place, key.partition, blank_});
-  part.step.args.reserve(args_->size() / parts_.size() + 1);
-  part.step.args.push_back(args_->front());
-  return &part;
+  return &parts_.emplace_back(Part{place, key.partition});
 }
 
 bool OneRoundRead::BeginRound(MonoUs now) {
@@ -71,24 +108,25 @@ bool OneRoundRead::BeginRound(MonoUs now) {
   first_serial_ += parts_.size();
   parts_.clear();
   part_of_key_.clear();
-  part_of_key_.reserve(args_->size());
-  for (const std::string& key : std::span(*args_).subspan(1)) {
+  part_of_key_.reserve(key_count());
+  for (size_t i = 0; i < key_count(); ++i) {
+    const std::string& key = KeyAt(i);
     Part* const part = PartFor(state.parts.shard->keyspace().Ref(key), now);
     if (part == nullptr || !state.available.IsPlainlyStrong(blank_.db, key)) return false;
-    part->step.args.push_back(key);
-    ++part->key_count;
+    AddKeyTo(part, i);
     part_of_key_.push_back(static_cast<uint16_t>(part - parts_.data()));
   }
   began_at_ = now;
   due_ = now + kReadRoundUs + 2 * state.cluster_map.distance_us +
-         kReadRoundUsPerKey * std::ssize(*args_);
+         kReadRoundUsPerKey * static_cast<int64_t>(key_count());
   awaited_count_ = parts_.size();
   hit_count_ = 0;
   fill_note_.awaited = 0;
   for (size_t i = 0; i < parts_.size(); ++i) {
     Part& part = parts_[i];
     TxnMessage read{.kind = TxnMessage::Kind::kRead, .id = id_, .serial = first_serial_ + i};
-    read.steps.push_back(std::move(part.step));
+    read.steps = std::move(part.steps);
+    read.steps[0].number = part.asks_copies ? 1 : 0;
     const ShardAddress to = part.place == ClusterMap::kNobody
                                 ? ShardAddress{NodeId(state.cluster_map.own_id),
                                                static_cast<uint32_t>(state.parts.shard->index())}
@@ -102,15 +140,17 @@ bool OneRoundRead::BeginRound(MonoUs now) {
 void OneRoundRead::Receive(TxnMessage&& answer) {
   using enum TxnMessage::Verdict;
   const uint64_t index = answer.serial - first_serial_;
-  if (answer.id != id_ || index >= parts_.size() || parts_[index].reply.has_value()) return;
+  if (answer.id != id_ || index >= parts_.size() || parts_[index].replies.has_value()) return;
   const MonoUs now = link_->now();
   --awaited_count_;
-  parts_[index].reply = answer.answers.empty() ? std::string() : std::move(answer.answers[0]);
-  if (const std::optional<NotedReply> noted = ParseNotedReply(*parts_[index].reply)) {
+  Words& replies = parts_[index].replies.emplace(std::move(answer.answers));
+  if (replies.empty()) replies.emplace_back();
+  if (const std::optional<NotedReply> noted = ParseNotedReply(replies[0])) {
+    has_failed_ |= !queue_.empty();
     std::ranges::copy(noted->note.taken, std::back_inserter(fill_note_.taken));
     if (noted->note.awaited != 0)
       fill_note_ = {noted->note.awaited, noted->note.wait_ms, fill_note_.taken};
-    parts_[index].reply = std::string(noted->reply);
+    replies[0] = std::string(noted->reply);
   }
   hit_count_ += std::min<uint64_t>(answer.hit_count, parts_[index].key_count);
   has_failed_ |= answer.verdict == kLost || answer.verdict == kTooLarge;
@@ -126,33 +166,48 @@ OneRoundRead::Progress OneRoundRead::Advance(MonoUs now) {
   if (awaited_count_ > 0) return now < due_ ? Progress::kWaits : Progress::kFailed;
   if (std::exchange(needs_round_, false))
     return BeginRound(now) ? Progress::kWaits : Progress::kFailed;
-  if (!Merge()) return Progress::kFailed;
+  if (!(queue_.empty() ? Merge() : MergeQueue())) return Progress::kFailed;
   KeyspaceStats& stats = link_->state().parts.shard->keyspace().stats();
   stats.hits += hit_count_;
   stats.misses += part_of_key_.size() - hit_count_;
   return Progress::kDone;
 }
 
+bool OneRoundRead::MergeQueue() {
+  for (Part& part : parts_) {
+    if (part.replies->size() != part.key_count || part.replies->front().empty()) return false;
+    std::ranges::reverse(*part.replies);
+  }
+  replies_.reserve(part_of_key_.size());
+  for (const uint16_t part : part_of_key_) {
+    replies_.push_back(std::move(parts_[part].replies->back()));
+    parts_[part].replies->pop_back();
+  }
+  return true;
+}
+
 // Counts are added up, and arrays are put in the order of the keys.
 bool OneRoundRead::Merge() {
-  if (std::ranges::all_of(parts_, [](const Part& part) { return part.reply->starts_with(':'); })) {
+  if (std::ranges::all_of(
+          parts_, [](const Part& part) { return part.replies->front().starts_with(':'); })) {
     int64_t sum = 0;
     for (const Part& part : parts_)
-      sum += std::clamp<int64_t>(IntegerOf(*part.reply), 0, INT32_MAX);
-    reply_ = ":" + std::to_string(sum) + "\r\n";
+      sum += std::clamp<int64_t>(IntegerOf(part.replies->front()), 0, INT32_MAX);
+    replies_.push_back(":" + std::to_string(sum) + "\r\n");
     return true;
   }
   std::vector<std::vector<std::string_view>> elements;
   size_t bytes = 0;
   for (const Part& part : parts_) {
-    if (elements.emplace_back(ElementsOf(*part.reply)).size() != part.key_count) return false;
+    if (elements.emplace_back(ElementsOf(part.replies->front())).size() != part.key_count)
+      return false;
     std::ranges::reverse(elements.back());
-    bytes += part.reply->size();
+    bytes += part.replies->front().size();
   }
-  reply_ = EncodedArrayHead(part_of_key_.size());
-  reply_.reserve(bytes);
+  std::string& reply = replies_.emplace_back(EncodedArrayHead(part_of_key_.size()));
+  reply.reserve(bytes);
   for (const uint16_t part : part_of_key_) {
-    reply_.append(elements[part].back());
+    reply.append(elements[part].back());
     elements[part].pop_back();
   }
   return true;

@@ -1,7 +1,7 @@
 #pragma once
 
-// OneRoundRead: an MGET or EXISTS over several nodes, with one request for each node and no locks
-// (README.md). It succeeds if all values are older than the round, for then they all held at its start.
+// OneRoundRead: an MGET, an EXISTS or a MULTI of reads over several nodes, with one request for each node
+// and no locks (README.md). It succeeds if all values are older than the round, for then they all held at its start.
 
 #include <cstdint>
 #include <optional>
@@ -16,8 +16,17 @@ class OneRoundRead {
  public:
   static bool Covers(const ShardState& state, const Session& client, const Command& command);
 
+  // The same for the client's queue.
+  static bool CoversQueue(const ShardState& state, const Session& client);
+
   // For a command that it Covers. `link` and `args` must outlive it.
   OneRoundRead(TxnLink* link, TxnId id, const Session& client, const Words* args);
+  // Likewise, for the commands of a queue.
+  struct Queued {
+    const Command* command;
+    const Words* args;
+  };
+  OneRoundRead(TxnLink* link, TxnId id, const Session& client, std::vector<Queued> queue);
 
   void Receive(TxnMessage&& answer);
   // kFailed: the keys change too often, or a node cannot answer. The command has to take locks.
@@ -26,27 +35,34 @@ class OneRoundRead {
   MonoUs due() const { return due_; }
   // The leases of all rounds, and what the last one would wait for.
   const FillNote& fill_note() const { return fill_note_; }
-  std::string TakeReply() { return std::move(reply_); }
+  // One for each command.
+  Words TakeReplies() { return std::move(replies_); }
 
  private:
   // What one node is asked.
   struct Part {
     uint16_t place = 0;  // in the cluster map's nodes; kNobody: this node
     PartitionId first_partition;
-    Step step;
+    std::vector<Step> steps{};
+    bool asks_copies = false;
     size_t key_count = 0;
-    std::optional<std::string> reply{};
+    std::optional<Words> replies{};
   };
 
   // Each returns false or null if the command has to take locks.
   bool BeginRound(MonoUs now);
   Part* PartFor(const KeyRef& key, MonoUs now);
   bool Merge();
+  bool MergeQueue();
+  size_t key_count() const { return queue_.empty() ? args_->size() - 1 : queue_.size(); }
+  const std::string& KeyAt(size_t index) const;
+  void AddKeyTo(Part* part, size_t index) const;
 
   TxnLink* link_;
   TxnId id_;
-  Step blank_;  // the client's settings
-  const Words* args_;
+  Step blank_;         // the client's settings
+  const Words* args_;  // null for a queue
+  std::vector<Queued> queue_;
   int round_count_ = 0;
   uint64_t first_serial_ = 0;  // of this round's parts
   MonoUs began_at_;
@@ -58,7 +74,7 @@ class OneRoundRead {
   bool needs_round_ = true;
   bool has_failed_ = false;
   FillNote fill_note_;
-  std::string reply_;
+  Words replies_;
 };
 
 }  // namespace torc::cluster

@@ -168,8 +168,10 @@ struct TxnMessage {
     kReadKeys,  // steps: databases, with keys as their args (shard/warm_copies.h)
     // --- Reads without locks (node/reads/)
     kTouched,  // to a leader. answers[0]: keys that were read at a copy
-    kRead,  // serial; steps[0]: a command with some of its keys; its number: 1 if copies are to answer
-    kReadAnswer,  // serial; answers[0]: the reply. kNotLeader, kConflict: a key is not current there
+    // serial; steps: a command with some of its keys, or with `in_script` the one-key reads of a MULTI.
+    // The first has number 1 if copies are to answer. An earlier release answers only the first.
+    kRead,
+    kReadAnswer,  // serial; answers: the replies. kNotLeader, kConflict: a key is not current there
   };
   enum class Verdict : uint8_t {
     kOk,
