@@ -239,8 +239,11 @@ std::optional<CoordinatedCommand::Next> CoordinatedCommand::AdvanceRead(MonoUs n
   const OneRoundRead::Progress progress = HasLostRights() ? kFailed : read_->Advance(now);
   due_ = progress == kWaits ? read_->due() : now;
   if (progress == kWaits) return Next::kWait;
-  if (progress == kDone && request_.is_queue) read_replies_ = read_->TakeReplies();
-  if (progress == kDone) reply_ = request_.is_queue ? "" : std::move(read_->TakeReplies()[0]);
+  if (progress == kDone) {
+    Words replies = read_->TakeReplies();
+    reply_ = request_.is_queue ? "" : std::move(replies[0]);
+    if (request_.is_queue) read_replies_ = std::move(replies);
+  }
   const FillNote& note = read_->fill_note();
   if (!request_.is_queue && (note.awaited != 0 || !note.taken.empty())) {
     std::vector<std::string_view> args = ViewsOf(request_.items[0].args);
