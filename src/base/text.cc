@@ -68,6 +68,8 @@ std::optional<T> ParseFloating(std::string_view text, StrTo str_to) {
 
 [[gnu::flatten]] std::optional<int64_t> ParseInt64(std::string_view text) {
   constexpr auto kMax = static_cast<uint64_t>(std::numeric_limits<int64_t>::max());
+  // As most counts of keys are. A script's is read three times.
+  if (text.size() == 1 && text[0] >= '0' && text[0] <= '9') return text[0] - '0';
   if (!text.empty() && text[0] == '-') {
     const auto magnitude = ParseMagnitude(text.substr(1), kMax + 1);
     if (!magnitude || *magnitude == 0) return std::nullopt;

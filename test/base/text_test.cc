@@ -11,6 +11,9 @@ namespace {
 
 TEST_CASE("integers are taken only in their canonical form") {
   CHECK(ParseInt64("0") == 0);
+  CHECK(ParseInt64("9") == 9);
+  CHECK_FALSE(ParseInt64("/").has_value());
+  CHECK_FALSE(ParseInt64(":").has_value());
   CHECK(ParseInt64("-1") == -1);
   CHECK(ParseInt64("9223372036854775807") == std::numeric_limits<int64_t>::max());
   CHECK(ParseInt64("-9223372036854775808") == std::numeric_limits<int64_t>::min());
