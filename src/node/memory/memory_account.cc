@@ -10,7 +10,9 @@ int64_t MemoryAccount::Overhead(int64_t rest_bytes, bool moves, MonoUs now) {
   if (now >= period_began_ + (moves ? kMovingPeriodUs : kPeriodUs)) {
     period_began_ = now;
     least_rest_ = {INT64_MAX, least_rest_[0]};
+    had_moves_ = {false, had_moves_[0]};
   }
+  had_moves_[0] |= moves;
   least_rest_[0] = std::min(least_rest_[0], rest_bytes);
   return std::min(least_rest_[0], least_rest_[1]);
 }
@@ -48,7 +50,10 @@ MemoryAccount::Verdict MemoryAccount::Look(const Figures& figures, MonoUs now) {
   const int64_t data = figures.data_bytes - std::min(figures.stale_bytes, figures.data_bytes);
   // A moving partition is briefly in memory twice, which is no reason to evict keys.
   const int64_t counted = data + std::max(overhead, rest - (figures.moves ? limit / 6 : 0));
-  const int64_t burst = figures.moves ? 0 : rest - overhead + figures.backlog_bytes;
+  // A shard frees a partition before it publishes its size. So the minimum of a move's long period
+  // may be far too low, and all overhead would count as a burst.
+  const int64_t above = had_moves_[0] || had_moves_[1] ? 0 : rest - overhead;
+  const int64_t burst = figures.moves ? 0 : above + figures.backlog_bytes;
   Settle(overhead - std::exchange(last_overhead_bytes_, overhead));
   const int64_t reserve = Reserve(std::min(burst, limit / 6), now) * 3 / 2;
   const int64_t mark = std::min(limit / 100 * kKeysPercent, limit - reserve);

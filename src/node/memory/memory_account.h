@@ -71,6 +71,7 @@ class MemoryAccount {
   int64_t Reserve(int64_t burst_bytes, MonoUs now);
 
   std::array<int64_t, 2> least_rest_{INT64_MAX, INT64_MAX};  // in this period and the previous
+  std::array<bool, 2> had_moves_{};                          // likewise
   MonoUs period_began_{INT64_MIN / 2};
   int64_t last_overhead_bytes_ = 0;
   std::array<int64_t, 2> most_burst_{};  // in this period and the previous

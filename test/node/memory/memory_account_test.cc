@@ -42,6 +42,21 @@ TEST_CASE("a burst of other memory costs no key, and one that lasts does") {
   CHECK(node.Look(2000).room_bytes == -25 * kMb);
 }
 
+TEST_CASE("keys that a move has freed, but that were still counted, cost no other keys") {
+  FullNode node;
+  node.other_bytes = 100 * kMb;
+  node.figures.data_bytes = 870 * kMb;
+  for (int i = 0; i < 40; ++i) node.Look();
+  node.figures.moves = true;
+  node.other_bytes -= 200 * kMb;
+  node.Look();
+  node.other_bytes += 200 * kMb;
+  for (int i = 0; i < 80; ++i) {
+    node.figures.moves = i < 30;
+    REQUIRE(node.Look().room_bytes >= 0);
+  }
+}
+
 TEST_CASE("bursts that come again get room of their own, and writers wait before it is used up") {
   FullNode node;
   node.figures.data_bytes = 830 * kMb;
