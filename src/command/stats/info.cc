@@ -1,25 +1,29 @@
 #include "command/stats/info.h"
 
+#include <algorithm>
+
 namespace torc {
 namespace {
 constexpr size_t kUsualBytes = 8192;
 }  // namespace
 
+bool InfoSections::AsksFor(std::span<const std::string_view> names, std::string_view section,
+                           Shown shown) {
+  const bool is_by_default = shown <= Shown::kByDefaultWhenFilled;
+  const auto covers = [&](std::string_view name) {
+    if (EqualsIgnoreCase(name, "all") || EqualsIgnoreCase(name, "everything"))
+      return shown != Shown::kOnlyByName;
+    return EqualsIgnoreCase(name, "default") ? is_by_default : EqualsIgnoreCase(name, section);
+  };
+  return names.empty() ? is_by_default : std::ranges::any_of(names, covers);
+}
+
 std::string InfoSections::Text(const std::vector<std::string_view>& names,
                                const Session* client) const {
-  bool all = false;
-  bool by_default = names.empty();
-  for (const std::string_view name : names) {
-    all |= EqualsIgnoreCase(name, "all") || EqualsIgnoreCase(name, "everything");
-    by_default |= EqualsIgnoreCase(name, "default");
-  }
   std::string out;
   out.reserve(kUsualBytes);
   for (const Section& section : sections_) {
-    bool wanted = (all && section.shown != Shown::kOnlyByName) ||
-                  (by_default && section.shown <= Shown::kByDefaultWhenFilled);
-    for (const std::string_view name : names) wanted |= EqualsIgnoreCase(name, section.name);
-    if (!wanted) continue;
+    if (!AsksFor(names, section.name, section.shown)) continue;
     const size_t section_start = out.size();
     if (!out.empty()) out += "\r\n";
     std::string title = section.name;

@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -66,7 +67,10 @@ class InfoSections {
     sections_.push_back({std::string(section), shown, {}});
     sections_.back().writes.push_back(std::move(write));
   }
-  // Text of the named sections ("default", "all", "everything" included; none given: default).
+  // Whether INFO's arguments name the section, also by "default", "all" or "everything", or by none.
+  static bool AsksFor(std::span<const std::string_view> names, std::string_view section,
+                      Shown shown = Shown::kByDefault);
+  // Text of the sections that the names ask for.
   std::string Text(const std::vector<std::string_view>& names,
                    const Session* client = nullptr) const;
 

@@ -6,6 +6,7 @@
 #include <span>
 
 #include "base/text.h"
+#include "command/stats/info.h"
 #include "node/coordinator/plan.h"
 
 namespace torc::cluster {
@@ -26,9 +27,6 @@ constexpr std::string_view kAddedFields[] = {"connected_clients",
                                              "expired_keys",
                                              "evicted_keys",
                                              "total_error_replies"};
-
-constexpr std::string_view kNamesWithFigures[] = {"keyspace", "clients", "default", "all",
-                                                  "everything"};
 
 // Of lines like "cmdstat_get:calls=2,usec=5": by the line's name, each figure in its order.
 // One that is a word keeps it in its name.
@@ -154,11 +152,8 @@ std::string InfoOfAll(std::span<const std::string> replies) {
 
 // Whether the sections that INFO's arguments name may have a figure of NodeFigures.
 bool NeedsFigures(const Words& args) {
-  const auto has_figures = [](std::string_view name) {
-    return std::ranges::any_of(
-        kNamesWithFigures, [=](std::string_view known) { return EqualsIgnoreCase(name, known); });
-  };
-  return args.size() == 1 || std::ranges::any_of(args, has_figures);
+  const std::vector<std::string_view> names(args.begin() + 1, args.end());
+  return InfoSections::AsksFor(names, "keyspace") || InfoSections::AsksFor(names, "clients");
 }
 
 }  // namespace
