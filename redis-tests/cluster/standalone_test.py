@@ -70,10 +70,7 @@ class StandaloneTest(unittest.TestCase):
     def await_blocked(self, count):
         self.until(lambda: f"blocked_clients:{count}\r".encode() in self.c.call("INFO", "clients"))
 
-    @staticmethod
-    def transact(link, *commands):
-        link.send(("MULTI",), *commands, ("EXEC",))
-        return [link.read_item() for _ in range(len(commands) + 2)][-1]
+    transact = staticmethod(Client.transact)
 
     @staticmethod
     def scan(links, *options, between=lambda: None):

@@ -50,14 +50,11 @@ class Shortcuts(AroundLeader):
         self.until(is_leased, 60, self.cluster.logs)
         return replies[-1]
 
-    def transact(self, index, *commands):
-        return self.pipeline(self.links[index], [("MULTI",), *commands, ("EXEC",)])[-1]
-
     def lease_queue(self, index, *reads):
         """Until that node runs a MULTI of the reads without locks. Returns the reply."""
         def is_leased():
             before = self.total("cluster_stats_transactions")
-            replies.append(self.transact(index, *reads))
+            replies.append(self.links[index].transact(*reads))
             return self.total("cluster_stats_transactions") == before
         replies = []
         self.until(is_leased, 60, self.cluster.logs)
@@ -147,12 +144,12 @@ class LeasedQueues(Shortcuts):
             link.call("SELECT", 3)
         self.pipeline(self.links[0], [self.set_all(1), ("HSET", "h", "f", 1), ("RPUSH", "l", *range(20_000))])
         reads = [*self.READS, ("HGET", "h", "f"), ("GET", "h"), ("LRANGE", "l", 0, -1), *self.several_keys, ("TYPE", "l")]
-        expected = self.transact(0, *reads, ("PING",))[:-1]
+        expected = self.links[0].transact(*reads, ("PING",))[:-1]
         self.assertEqual(expected[:len(KEYS) + 1], [b"1"] * (len(KEYS) + 1))
         for index in range(3):
             self.assertEqual(repr(self.lease_queue(index, *reads)), repr(expected))
         self.links[1].call("CONFIG", "RESETSTAT")
-        self.transact(1, *self.READS, ("GET", "none"))
+        self.links[1].transact(*self.READS, ("GET", "none"))
         self.assertRegex(self.links[1].call("INFO", "stats"), rb"keyspace_hits:40\r\nkeyspace_misses:1\r")
 
     def test_it_sees_each_acknowledged_write_and_never_half_of_one(self):
@@ -161,9 +158,9 @@ class LeasedQueues(Shortcuts):
             self.warm_up(index)
         for count in range(30):
             self.links[count % 3].call(*self.set_all(-count))
-            self.assertEqual(set(self.transact(1 + count % 2, *self.READS)), {b"%d" % -count})
+            self.assertEqual(set(self.links[1 + count % 2].transact(*self.READS)), {b"%d" % -count})
         self.links[0].send(*map(self.set_all, range(1, 100)))
-        while (values := set(self.transact(1, *self.READS))) != {b"99"}:
+        while (values := set(self.links[1].transact(*self.READS))) != {b"99"}:
             self.assertEqual(len(values), 1, values)
 
     def test_watches_and_rights_hold(self):
@@ -171,7 +168,7 @@ class LeasedQueues(Shortcuts):
         self.warm_up(1)
         self.links[1].call("WATCH", "other")
         self.links[0].call("SET", "other", 1)
-        self.assertIsNone(self.transact(1, *self.READS))
+        self.assertIsNone(self.links[1].transact(*self.READS))
         self.links[1].call("ACL", "SETUSER", "reader", "on", "nopass", "+@all", "~key:*")
         self.links[1].call("AUTH", "reader", "")
         self.assertEqual(self.warm_up(1), [b"1"] * len(KEYS))
@@ -188,7 +185,7 @@ class LeasedQueues(Shortcuts):
         leader.call("CONFIG", "SET", "notify-keyspace-events", "Em")
         listener.call("SUBSCRIBE", "__keyevent@0__:keymiss")
         before = leader.call("OBJECT", "FREQ", "k")
-        self.transact(1, ("GET", "k"), ("TTL", "k"), ("GET", "none"), ("GET", "k"))
+        self.links[1].transact(("GET", "k"), ("TTL", "k"), ("GET", "none"), ("GET", "k"))
         while listener.read()[2] != b"none":
             pass
         self.until(lambda: leader.call("OBJECT", "FREQ", "k") == before + 2)
@@ -202,10 +199,11 @@ class QueuesInOneRound(LeasedQueues):
     def test_resp3_replies_and_large_ones_are_those_of_a_transaction(self):
         self.links[0].call("HSET", "h", "f", 1)
         self.links[0].call("SET", "large", b"x" * (3 << 20))
-        self.assertEqual([len(value) for value in self.transact(1, *[("GET", "large")] * 6, ("HKEYS", "h"))], [3 << 20] * 6 + [1])
+        replies = self.links[1].transact(*[("GET", "large")] * 6, ("HKEYS", "h"))
+        self.assertEqual([len(value) for value in replies], [3 << 20] * 6 + [1])
         self.links[1].call("HELLO", 3)
         reads = [("HGETALL", "h"), ("SMEMBERS", "none"), *self.READS]
-        self.assertEqual(self.lease_queue(1, *reads), self.transact(1, *reads, ("PING",))[:-1])
+        self.assertEqual(self.lease_queue(1, *reads), self.links[1].transact(*reads, ("PING",))[:-1])
 
 
 class ColdCopies(Shortcuts):
@@ -221,7 +219,7 @@ class ColdCopies(Shortcuts):
             self.assertTrue(self.links[1].call("GET", names[first]) == value)
             self.assertTrue(self.links[1].call("MGET", *names[first + 1:first + 4]) == [value] * 3)
             for _ in range(2):
-                self.assertTrue(self.transact(1, *(("GET", name) for name in names[first + 4:first + 7])) == [value] * 3)
+                self.assertTrue(self.links[1].transact(*(("GET", name) for name in names[first + 4:first + 7])) == [value] * 3)
         self.assertEqual(self.links[1].call("EXISTS", *names), len(names))
 
 

@@ -72,6 +72,11 @@ class Client:
         self.send(words)
         return self.read()
 
+    def transact(self, *commands):
+        """EXEC's reply, which may be an error."""
+        self.send(("MULTI",), *commands, ("EXEC",))
+        return [self.read_item() for _ in range(len(commands) + 2)][-1]
+
     def close(self):
         self.reader.close()
         self.socket.close()

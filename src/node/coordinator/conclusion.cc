@@ -63,7 +63,15 @@ class Conclusion {
   Conclusion(const Conclusion&) = delete;
   Conclusion& operator=(const Conclusion&) = delete;
 
-  ReplyWriter& reply() { return reply_; }
+  // Calls conclude(index) for each item, within an EXEC if the request is a queue.
+  void ForEachItem(const auto& conclude) {
+    if (request_->is_queue) {
+      client_->transaction->executing = true;
+      reply_.Array(request_->items.size());
+    }
+    for (size_t i = 0; i < request_->items.size(); ++i) conclude(i);
+    if (request_->is_queue) RunItself({});
+  }
   void Run(const Command& command, const Words& args) {
     shard_->BeginBatch();
     shard_->dispatcher().RunInside(outer_, command, ViewsOf(args), {});
@@ -140,11 +148,7 @@ bool ConclusionNeedsAll(const Services& services, const TxnRequest& request) {
 void ConcludeWith(TxnLink* link, Session& client, const TxnRequest& request, TxnProgram* program,
                   KeptReply* kept) {
   Conclusion conclusion(link, &client, request, kept);
-  if (request.is_queue) {
-    client.transaction->executing = true;
-    conclusion.reply().Array(request.items.size());
-  }
-  for (size_t i = 0; i < request.items.size(); ++i) {
+  conclusion.ForEachItem([&](size_t i) {
     const TxnRequest::Item& item = request.items[i];
     const std::string* const reply = program->ReplyOf(i);
     if (reply == nullptr) {
@@ -160,8 +164,7 @@ void ConcludeWith(TxnLink* link, Session& client, const TxnRequest& request, Txn
       if (program->calls()[call].of_script)
         NoteCallOfScript(link->state().parts.shard->services(), client, program->calls()[call]);
     }
-  }
-  if (request.is_queue) conclusion.RunItself({});
+  });
 }
 
 void ConcludeAlone(TxnLink* link, const std::optional<std::string>& user_name,
@@ -187,11 +190,9 @@ void ConcludeAlone(TxnLink* link, const std::optional<std::string>& user_name,
 void ConcludeReads(TxnLink* link, Session& client, const TxnRequest& request,
                    const Words& replies) {
   Conclusion conclusion(link, &client, request);
-  client.transaction->executing = true;
-  conclusion.reply().Array(request.items.size());
-  for (size_t i = 0; i < request.items.size(); ++i)
+  conclusion.ForEachItem([&](size_t i) {
     conclusion.RunKnown(*request.items[i].command, request.items[i].args, replies[i]);
-  conclusion.RunItself({});
+  });
 }
 
 void GiveKeptReply(TxnLink* link, Session& client, const KeptReply& kept) {

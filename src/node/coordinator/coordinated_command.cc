@@ -239,11 +239,8 @@ std::optional<CoordinatedCommand::Next> CoordinatedCommand::AdvanceRead(MonoUs n
   const OneRoundRead::Progress progress = HasLostRights() ? kFailed : read_->Advance(now);
   due_ = progress == kWaits ? read_->due() : now;
   if (progress == kWaits) return Next::kWait;
-  if (progress == kDone) {
-    Words replies = read_->TakeReplies();
-    reply_ = request_.is_queue ? "" : std::move(replies[0]);
-    if (request_.is_queue) read_replies_ = std::move(replies);
-  }
+  if (progress == kDone && request_.is_queue) return Conclude();
+  if (progress == kDone) reply_ = std::move(read_->replies()[0]);
   const FillNote& note = read_->fill_note();
   if (!request_.is_queue && (note.awaited != 0 || !note.taken.empty())) {
     std::vector<std::string_view> args = ViewsOf(request_.items[0].args);
@@ -422,7 +419,8 @@ CoordinatedCommand::Next CoordinatedCommand::Conclude() {
   const Shard& shard = *parts_->link->state().parts.shard;
   const Services& services = parts_->link->state().parts.shard->services();
   if (!shard.exclusive() && ConclusionNeedsAll(services, request_)) return Next::kAllShards;
-  if (!reply_.has_value() && !kept_.has_value()) {
+  const bool has_committed = !reply_.has_value() && !kept_.has_value() && !read_.has_value();
+  if (has_committed) {
     program_->Publish();
     const bool is_of_keys = request_.is_queue || request_.items[0].row.way != Way::kNodes;
     if (is_of_keys) ++parts_->link->state().parts.shared_state->transactions;
@@ -434,9 +432,8 @@ CoordinatedCommand::Next CoordinatedCommand::Conclude() {
   const auto is_text = [](const TxnRequest::Item& item) {
     return ChangesSharedText(*item.command);
   };
-  if (!reply_.has_value() && !kept_.has_value() &&
-      (request_.drops_indexes ||
-       (request_.is_queue && std::ranges::any_of(request_.items, is_text)))) {
+  if (has_committed && (request_.drops_indexes ||
+                        (request_.is_queue && std::ranges::any_of(request_.items, is_text)))) {
     ConcludeWith(parts_->link, client, request_, program_.get(), &kept_.emplace());
     AwaitSharedTexts();
     return Next::kWait;
@@ -446,10 +443,10 @@ CoordinatedCommand::Next CoordinatedCommand::Conclude() {
   const bool has_postponed = client.cluster->postponed.has_value() && !kept_.has_value();
   if (kept_.has_value()) {
     GiveKeptReply(parts_->link, client, *kept_);
-  } else if (!read_replies_.empty()) {
-    ConcludeReads(parts_->link, client, request_, read_replies_);
   } else if (reply_.has_value()) {
     ConcludeWithout(parts_->link, client, request_, *reply_);
+  } else if (read_.has_value()) {
+    ConcludeReads(parts_->link, client, request_, read_->replies());
   } else {
     ConcludeWith(parts_->link, client, request_, program_.get(), nullptr);
   }

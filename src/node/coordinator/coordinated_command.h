@@ -119,8 +119,7 @@ class CoordinatedCommand final : private QueuedWrite {
   MonoUs due_;
   MonoUs postponed_until_;
   std::optional<std::string> reply_;  // of a command that has had no effect
-  Words read_replies_;  // of a queue that `read_` has answered, in place of `reply_`'s text
-  std::optional<KeptReply> kept_;  // during that wait
+  std::optional<KeptReply> kept_;     // during that wait
   // Of a client that tracks: the keys it has read, and how many invalidations it had got by then.
   Words tracked_;
   uint64_t invalidation_count_ = 0;

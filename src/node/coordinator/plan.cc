@@ -53,7 +53,7 @@ bool Stage::has_available_keys() {
 Step& Stage::Ask(DbIndex db, Words args) {
   Added added{.step = {.db = db,
                        .no_touch = call_->no_touch,
-                       .in_script = call_->of_script,
+                       .is_nested = call_->of_script,
                        .client = parts_.client->id.value(),
                        .args = std::move(args)}};
   const std::vector<std::string_view> words = ViewsOf(added.step.args);
@@ -145,7 +145,7 @@ Scratch::Result Stage::RunInScratch() {
   return parts_.scratch->Run(*call_->command,
                              {.db = call_->db,
                               .protocol = call_->protocol,
-                              .in_script = call_->of_script,
+                              .is_nested = call_->of_script,
                               .args = call_->args},
                              parts_.client->user);
 }

@@ -116,6 +116,11 @@ bool LocalReads::AddKey(const Session& session, const Command& command, std::str
           IsPlanted(DriverBug::kLockUnseenByRead));
 }
 
+bool LocalReads::AddKeys(const Session& session, const Command& command, Argv argv, MonoUs now) {
+  return AllKeys(command, argv,
+                 [&](std::string_view text) { return AddKey(session, command, text, now); });
+}
+
 bool LocalReads::FindEntry(DbIndex db, Key* key) const {
   const Keyspace& keyspace = key->source->keyspace();
   key->entry = PeekInMemory(keyspace, db, key->ref).entry;
@@ -133,8 +138,7 @@ bool LocalReads::FindEntry(DbIndex db, Key* key) const {
 bool LocalReads::FindCurrent(const Session& session, const Command& command, Argv argv,
                              MonoUs now) {
   keys_.clear();
-  const auto add = [&](std::string_view text) { return AddKey(session, command, text, now); };
-  if (!AllKeys(command, argv, add)) return false;
+  if (!AddKeys(session, command, argv, now)) return false;
   if (!command.has_one_key) return FindEntries(session.db);
   return FindEntry(session.db, keys_.data()) &&
          !(command.Has(kMayYield) && keys_[0].source->IsLong(session, command, argv));

@@ -92,6 +92,7 @@ class LocalReads {
 
   // Fills keys_. False unless there are keys, and all are current.
   bool FindCurrent(const Session& session, const Command& command, Argv argv, MonoUs now);
+  bool AddKeys(const Session& session, const Command& command, Argv argv, MonoUs now);
   bool AddKey(const Session& session, const Command& command, std::string_view text, MonoUs now);
   bool IsCurrentAtCopy(const KeyRef& key, MonoUs now) const;
   // False if the key may be on disk, or its deadline is too near.

@@ -1,11 +1,12 @@
 // LocalReads: this node's part of a OneRoundRead.
 
+#include <absl/container/inlined_vector.h>
+
 #include <algorithm>
 #include <memory>
 #include <tuple>
 #include <utility>
 
-#include "command/key_extraction.h"
 #include "node/reads/local_reads.h"
 #include "node/shard/txn_link.h"
 #include "node/wire/call_keys.h"
@@ -30,7 +31,7 @@ void LocalReads::NoteUnleased(MonoUs now) {
 
 bool LocalReads::HoldsKeysOf(const TxnMessage& read) const {
   if (read.steps.empty() || read.steps[0].args.empty()) return true;
-  if (read.steps[0].in_script) return false;
+  if (read.steps[0].is_nested) return false;
   return std::ranges::all_of(std::span(read.steps[0].args).subspan(1),
                              [this](const std::string& key) {
                                return state_->Holds(services_.keyspace->Ref(key).partition);
@@ -56,10 +57,7 @@ std::vector<LocalReads::Read> LocalReads::ReadsOf(const Session& reader,
 bool LocalReads::FindCurrent(const Session& reader, const std::vector<Read>& reads, MonoUs now) {
   if (reader.transaction == nullptr)
     return FindCurrent(reader, *reads[0].command, reads[0].argv, now);
-  const auto add = [&](const Read& read) {
-    const size_t position = FirstKeyPosition(*read.command, read.argv.size());
-    return AddKey(reader, *read.command, read.argv[position], now);
-  };
+  const auto add = [&](const Read& read) { return AddKeys(reader, *read.command, read.argv, now); };
   keys_.clear();
   return std::ranges::all_of(reads, add) && FindEntries(reader.db);
 }
@@ -73,7 +71,7 @@ void LocalReads::Answer(const TxnMessage& read) {
   reader.db = step.db;
   reader.protocol = step.protocol;
   reader.no_touch = step.no_touch;
-  if (step.in_script) {
+  if (step.is_nested) {
     reader.transaction = std::make_unique<Transaction>();
     reader.transaction->executing = true;
   }
@@ -109,7 +107,8 @@ void LocalReads::Answer(const TxnMessage& read) {
 }
 
 void LocalReads::RunForOther(Session& reader, const std::vector<Read>& reads, TxnMessage* answer) {
-  std::vector<std::tuple<KeyspaceStats*, uint64_t, uint64_t>> counted;  // hits and misses so far
+  // Hits and misses so far: a round may be repeated, and only the client's node knows the last.
+  absl::InlinedVector<std::tuple<KeyspaceStats*, uint64_t, uint64_t>, 4> counted;
   for (const Key& key : keys_) {
     KeyspaceStats* const stats = &key.source->keyspace().stats();
     if (std::ranges::none_of(counted, [=](const auto& of) { return std::get<0>(of) == stats; }))

@@ -55,7 +55,7 @@ OneRoundRead::OneRoundRead(TxnLink* link, TxnId id, const Session& client,
                            std::vector<Queued> queue)
     : OneRoundRead(link, id, client, nullptr) {
   queue_ = std::move(queue);
-  blank_.in_script = true;
+  blank_.is_nested = true;
 }
 
 const std::string& OneRoundRead::KeyAt(size_t index) const {
@@ -163,6 +163,7 @@ void OneRoundRead::Receive(TxnMessage&& answer) {
 
 OneRoundRead::Progress OneRoundRead::Advance(MonoUs now) {
   if (has_failed_) return Progress::kFailed;
+  if (!replies_.empty()) return Progress::kDone;
   if (awaited_count_ > 0) return now < due_ ? Progress::kWaits : Progress::kFailed;
   if (std::exchange(needs_round_, false))
     return BeginRound(now) ? Progress::kWaits : Progress::kFailed;

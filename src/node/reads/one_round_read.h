@@ -35,8 +35,8 @@ class OneRoundRead {
   MonoUs due() const { return due_; }
   // The leases of all rounds, and what the last one would wait for.
   const FillNote& fill_note() const { return fill_note_; }
-  // One for each command.
-  Words TakeReplies() { return std::move(replies_); }
+  // After kDone: one for each command.
+  Words& replies() { return replies_; }
 
  private:
   // What one node is asked.

@@ -96,8 +96,8 @@ Scratch::Result Scratch::Run(const Command& command, const Step& step, const Acl
   session_.protocol = step.protocol;
   session_.no_touch = step.no_touch;
   session_.reply_limit = {.bytes_max = kTxnBytesMax};
-  session_.in_script = step.in_script;
-  session_.script_caller = step.in_script ? &session_ : nullptr;
+  session_.in_script = step.is_nested;
+  session_.script_caller = step.is_nested ? &session_ : nullptr;
   const std::vector<std::string_view> argv = ViewsOf(step.args);
   ChangeRecord none;
   ReplyWriter reply(&session_.replies.bytes(), session_.protocol);

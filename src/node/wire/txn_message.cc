@@ -34,7 +34,7 @@ void Fields(auto& io, Like<TxnPart> auto& v) {
   io(v.partition, v.term, v.index, v.effects);
 }
 void Fields(auto& io, Like<Step> auto& v) {
-  io(v.op, v.db, v.protocol, v.no_touch, v.in_script, v.checks_memory);
+  io(v.op, v.db, v.protocol, v.no_touch, v.is_nested, v.checks_memory);
   io(v.client, v.number, v.args, v.events);
 }
 void Fields(auto& io, Like<TxnMessage> auto& v) {

@@ -121,7 +121,7 @@ struct Step {
   DbIndex db{};
   uint8_t protocol = 2;
   bool no_touch = false;
-  bool in_script = false;
+  bool is_nested = false;      // called by a script; in a kRead, by EXEC
   bool checks_memory = false;  // the answer is OOM if the node is full
   bool only_reports = false;   // known to the sender alone, who chooses the way by it
   uint64_t client = 0;
@@ -168,7 +168,7 @@ struct TxnMessage {
     kReadKeys,  // steps: databases, with keys as their args (shard/warm_copies.h)
     // --- Reads without locks (node/reads/)
     kTouched,  // to a leader. answers[0]: keys that were read at a copy
-    // serial; steps: a command with some of its keys, or with `in_script` the one-key reads of a MULTI.
+    // serial; steps: a command with some of its keys, or with `is_nested` the one-key reads of a MULTI.
     // The first has number 1 if copies are to answer. An earlier release answers only the first.
     kRead,
     kReadAnswer,  // serial; answers: the replies. kNotLeader, kConflict: a key is not current there
