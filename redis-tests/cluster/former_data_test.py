@@ -6,6 +6,7 @@ former_data_test.py --server PATH --write NAME     makes such a folder with this
 former_data_test.py --server PATH --write NAME --available      the same of available keys, below former_available/
 former_data_test.py --server PATH --write NAME --tier           with a base that has an archive, below former_tier/
 former_data_test.py --server PATH --write NAME --open-unit      with a partition that came in mid-write, below former_open_unit/
+former_data_test.py --server PATH --write NAME --key-tags       with cluster-key-tag, below former_key_tags/
 
 Whoever changes how a node's files are written adds a folder in the same commit, made by the server of before it.
 """
@@ -31,6 +32,8 @@ FORMER = os.path.join(HERE, "former")
 FORMER_AVAILABLE = os.path.join(HERE, "former_available")
 FORMER_TIER = os.path.join(HERE, "former_tier")
 FORMER_OPEN_UNIT = os.path.join(HERE, "former_open_unit")
+FORMER_KEY_TAGS = os.path.join(HERE, "former_key_tags")
+KEY_TAGS = "cluster-key-tag s l*"
 AVAILABLE_WRITES = ("SET cart:s text EXAT 4000000000", "INCRBY cart:n 7", "HSET cart:h a 1 b 2", "HDEL cart:h a", "SADD cart:m x y",
                     "PEXPIREAT cart:m 4000000000000", "ZADD cart:z 1.5 one")
 AVAILABLE_READS = ("GET cart:s", "EXPIRETIME cart:s", "GET cart:n", "HGETALL cart:h", "SMEMBERS cart:m", "PEXPIRETIME cart:m",
@@ -119,6 +122,18 @@ def write(binary, folder, has_tier):
         cluster.stop()
 
 
+def write_key_tags(binary, folder):
+    cluster = cluster_of_one(binary, KEY_TAGS)
+    try:
+        cluster.start()
+        cluster.wait_ok()
+        link = Link(cluster.nodes[0].port)
+        fill(link)
+        keep(cluster.nodes[0], data_of(link), folder)
+    finally:
+        cluster.stop()
+
+
 def write_open_unit(binary, folder):
     """Of a node that lagged when the leader was killed within a large write, and was the only one left later. It is compressed."""
     cluster = Cluster(binary, 3, ["cluster-partitions 16", "cluster-databases 8"], threads=[1])
@@ -165,7 +180,8 @@ def compare(binary, folder):
     with open(os.path.join(folder, "holds.json"), encoding="utf-8") as file:
         held = json.load(file)
     is_available = os.path.dirname(folder) == FORMER_AVAILABLE
-    cluster = cluster_of_one(binary, *(["cluster-available-prefix cart:"] if is_available else []))
+    lines = {FORMER_AVAILABLE: ["cluster-available-prefix cart:"], FORMER_KEY_TAGS: [KEY_TAGS]}
+    cluster = cluster_of_one(binary, *lines.get(os.path.dirname(folder), []))
     node = cluster.nodes[0]
     try:
         if os.path.dirname(folder) == FORMER_OPEN_UNIT:
@@ -195,18 +211,22 @@ def main():
     parser.add_argument("--available", action="store_true")
     parser.add_argument("--tier", action="store_true")
     parser.add_argument("--open-unit", action="store_true")
+    parser.add_argument("--key-tags", action="store_true")
     options = parser.parse_args()
     binary = os.path.abspath(options.server)
     if options.write and options.open_unit:
         write_open_unit(binary, os.path.join(FORMER_OPEN_UNIT, options.write))
+        return
+    if options.write and options.key_tags:
+        write_key_tags(binary, os.path.join(FORMER_KEY_TAGS, options.write))
         return
     if options.write:
         folder = os.path.join(FORMER_AVAILABLE if options.available else FORMER_TIER if options.tier else FORMER, options.write)
         os.makedirs(folder)
         write_available(binary, folder) if options.available else write(binary, folder, options.tier)
         return
-    folders = [os.path.join(parent, name) for parent in (FORMER, FORMER_AVAILABLE, FORMER_TIER, FORMER_OPEN_UNIT)
-               for name in sorted(os.listdir(parent))]
+    parents = (FORMER, FORMER_AVAILABLE, FORMER_TIER, FORMER_OPEN_UNIT, FORMER_KEY_TAGS)
+    folders = [os.path.join(parent, name) for parent in parents for name in sorted(os.listdir(parent))]
     wrong = [line for folder in folders for line in compare(binary, folder)]
     if wrong or not folders:
         sys.exit("\n".join(wrong) or "there is nothing to compare with")

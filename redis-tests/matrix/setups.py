@@ -253,6 +253,7 @@ SETUPS = {
     "cluster.conf": lambda binary: ShippedCluster(binary, "cluster.conf"),
     "cache.conf": lambda binary: ShippedCluster(binary, "cache.conf"),
     "cluster-tier": lambda binary: ShippedCluster(
-        binary, "cluster.conf", (*TIER, "cluster-partitions 64", "cluster-changes-memory 16mb", "cluster-compare-interval 1"),
+        binary, "cluster.conf", (*TIER, "cluster-partitions 64", "cluster-changes-memory 16mb", "cluster-compare-interval 1",
+                                 "cluster-key-tag hash: set: cart:s"),
         threads=(1, 2, 1)),
 }

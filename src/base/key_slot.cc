@@ -1,5 +1,6 @@
 #include "base/key_slot.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
@@ -8,6 +9,8 @@
 
 namespace torc {
 namespace {
+
+constinit std::span<const std::string> key_tags;
 
 // Whether the key has an opening brace. With several shards every request asks, so eight bytes are
 // looked at together.
@@ -24,23 +27,45 @@ namespace {
   return (found & (kOnes << 7)) != 0;
 }
 
-// The tag of a key that has an opening brace; without one, all of the key.
+// The bytes at the key's start that the pattern matches; 0: it does not.
+size_t MatchedBytes(std::string_view pattern, std::string_view key) {
+  size_t at = 0;
+  for (const char wanted : pattern) {
+    if (wanted == '*') {
+      at = std::min(key.find(':', at), key.size());
+    } else if (at == key.size() || key[at++] != wanted) {
+      return 0;
+    }
+  }
+  return at;
+}
+
+// The key's own tag, or that of a pattern, or all of the key.
 [[gnu::noinline]] std::string_view TagOf(std::string_view key) {
-  const size_t open = key.find('{');
-  const size_t close = key.find('}', open + 1);
-  // No end, or nothing between the braces: the whole key counts.
-  if (close == std::string_view::npos || close == open + 1) return key;
-  return key.substr(open + 1, close - open - 1);
+  if (const size_t open = key.find('{'); open != std::string_view::npos) {
+    const size_t close = key.find('}', open + 1);
+    // No end, or nothing between the braces: that is no tag.
+    if (close != std::string_view::npos && close != open + 1)
+      return key.substr(open + 1, close - open - 1);
+  }
+  for (const std::string& pattern : key_tags) {
+    if (const size_t bytes = MatchedBytes(pattern, key); bytes != 0) return key.substr(0, bytes);
+  }
+  return key;
 }
 
 }  // namespace
 
+void UseKeyTags(std::span<const std::string> patterns) {
+  key_tags = patterns;
+}
+
 std::string_view HashedPart(std::string_view key) {
-  return HasBrace(key) ? TagOf(key) : key;
+  return TagOf(key);
 }
 
 [[gnu::noinline]] Slot KeySlot(std::string_view key) {
-  const std::string_view hashed = HasBrace(key) ? TagOf(key) : key;
+  const std::string_view hashed = HasBrace(key) || !key_tags.empty() ? TagOf(key) : key;
   return Slot(static_cast<uint16_t>(Crc16(hashed) & (kSlotCount - 1)));
 }
 

@@ -6,18 +6,26 @@
 //
 // The tag rule: when a key holds a '{' and, after the first one, a '}', and at least one byte
 // stands between the first '{' and the first '}' after it, only those bytes are hashed. Keys of one
-// tag share a slot.
+// tag share a slot. A cluster may give tags to keys that have none (UseKeyTags); libraries do not
+// know of those, so its nodes forward.
 //
 // A partition is a run of consecutive slots. With P partitions (1..16384, any number) slot s
 // belongs to floor(s * P / 16384): run lengths differ by one at most, the map is monotone, and it
 // costs a multiply and a shift. 16384 partitions are one slot each.
 
+#include <span>
+#include <string>
 #include <string_view>
 
 #include "base/check.h"
 #include "base/ids.h"
 
 namespace torc {
+
+// cluster-key-tag: a key without a tag takes as one what the first matching pattern matches at its
+// start. A '*' runs up to the next ':' or the key's end. This holds for the whole process, so call
+// it before there are keys or other threads. `patterns` must outlive all use of slots.
+void UseKeyTags(std::span<const std::string> patterns);
 
 // The bytes of `key` that are hashed: its tag, or all of it. A view into `key`.
 std::string_view HashedPart(std::string_view key);

@@ -80,7 +80,7 @@ struct BusOptions {
 // Why a frame, or a whole connection, was not let in.
 enum class BusRefusal : uint8_t {
   kDamaged,         // not a frame, or not with our secret
-  kOtherCluster,    // the node of a cluster with another name
+  kOtherCluster,    // the node of a cluster with another name, or other key tags
   kOtherNode,       // meant for somebody else: the address belongs to another node now
   kReplayed,        // heard before
   kVersion,         // no common version of the payloads

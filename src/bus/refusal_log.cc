@@ -11,7 +11,7 @@ std::string_view Explain(BusRefusal why) {
              "needs the other's as 'cluster-secret-accepted'";
     case BusRefusal::kOtherCluster:
       return "it belongs to another cluster. One of the two has a wrong address in its list of "
-             "nodes, or another name for the cluster";
+             "nodes, another name for the cluster, or another 'cluster-key-tag'";
     case BusRefusal::kOtherNode:
       return "it looks for another node at this address, which has moved, or has the same node ID "
              "as this one, because its folder was copied";

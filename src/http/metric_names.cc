@@ -123,6 +123,7 @@ constexpr MetricName kGauges[] = {
     {"tls_ca_cert_expires_in_seconds", "torc_tls_ca_cert_expires_in_seconds"},
     {"cluster_cpu_percent", "torc_cluster_cpu_percent"},
     {"cluster_busiest_percent", "torc_cluster_busiest_percent"},
+    {"cluster_largest_partition_percent", "torc_cluster_largest_partition_percent"},
     {"cluster_round_trip_ms", "torc_cluster_round_trip_seconds", kFromMs},
     {"cluster_nodes_wanted", "torc_cluster_nodes_wanted"},
     {"total_system_memory", "redis_total_system_memory_bytes"},

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/key_slot.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "bus/exposure.h"
@@ -86,7 +87,8 @@ Status Server::PrepareCluster() {
   if (cluster_options_.secret.empty() && !cluster_options_.accepted_secret.empty()) {
     return Status::InvalidArgument("cluster-secret-accepted needs a cluster-secret as well");
   }
-  const std::string forwarding = cluster_options_.forwards                ? "cluster-forward"
+  const std::string forwarding = !cluster_options_.key_tags.empty()       ? "cluster-key-tag"
+                                 : cluster_options_.forwards              ? "cluster-forward"
                                  : cluster_options_.has_standalone_port() ? "standalone-port"
                                  : options_.has_memcached_port()          ? "memcached-port"
                                                                           : "";
@@ -103,6 +105,7 @@ Status Server::PrepareCluster() {
   if (!cluster::IsDiskless(cluster_options_)) TORC_RETURN_IF_ERROR(CheckNothingIsPassedOver());
   cluster_clock_ = std::make_unique<cluster::ClusterClock>(&clock_);
   engine_options_.keyspace.partition_count = static_cast<int>(cluster_options_.partitions);
+  UseKeyTags(cluster_options_.key_tags);
   engine_options_.command.databases = cluster_options_.databases;
   cluster_options_.counts_slots = cluster::CountsSlots(cluster_options_);
   append_log_options_.enabled = false;

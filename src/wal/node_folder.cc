@@ -13,7 +13,9 @@ namespace torc::cluster {
 namespace {
 
 constexpr std::string_view kNodeMagic = "TORCNODE";
+// The second only with key tags: a release that does not know them must not open the folder.
 constexpr uint32_t kNodeFormat = 1;
+constexpr uint32_t kNodeFormatWithTags = 2;
 constexpr const char* kNodeName = "node";
 constexpr const char* kPlaceName = "place";
 constexpr size_t kNodeBytesMax = size_t{64} << 20;  // a bootstrap record names up to 4096 nodes
@@ -27,12 +29,14 @@ StatusOr<NodeState> DecodeNodeState(std::string_view bytes) {
     return Status::Corruption("its checksum does not fit");
   }
   ByteReader reader(content.substr(kNodeMagic.size()));
-  TORC_RETURN_IF_ERROR(CheckFormatVersion(reader.U32(), kNodeFormat));
+  const uint32_t format = reader.U32();
+  if (format != kNodeFormat) TORC_RETURN_IF_ERROR(CheckFormatVersion(format, kNodeFormatWithTags));
   NodeState state;
   state.node = NodeId(reader.U64());
   state.incarnation = Incarnation(reader.U64());
   state.cluster_id = reader.U64();
   state.bootstrap = reader.Blob(kNodeBytesMax);
+  if (format == kNodeFormatWithTags) state.key_tags = reader.Blob(kNodeBytesMax);
   if (!reader.done()) return Status::Corruption("its fields do not fit together");
   return state;
 }
@@ -117,11 +121,12 @@ Status NodeFolder::WritePlace() const {
 Status NodeFolder::Save(NodeState state) {
   std::string bytes(kNodeMagic);
   ByteWriter writer(&bytes);
-  writer.U32(kNodeFormat);
+  writer.U32(state.key_tags.empty() ? kNodeFormat : kNodeFormatWithTags);
   writer.U64(state.node.value());
   writer.U64(state.incarnation.value());
   writer.U64(state.cluster_id);
   writer.Blob(state.bootstrap);
+  if (!state.key_tags.empty()) writer.Blob(state.key_tags);
   writer.U32(Crc32c(0, bytes));
   TORC_RETURN_IF_ERROR(ReplaceWholeFile(disk_, directory_, kNodeName, bytes));
   state_ = std::move(state);

@@ -26,6 +26,7 @@ struct NodeState {
   Incarnation incarnation{};
   uint64_t cluster_id = 0;  // 0: none yet
   std::string bootstrap{};  // EncodeBootstrapState
+  std::string key_tags{};   // cluster-key-tag
   bool operator==(const NodeState&) const = default;
 };
 

@@ -5,6 +5,7 @@
 #include <doctest/doctest.h>
 
 #include <string>
+#include <vector>
 
 namespace torc {
 namespace {
@@ -67,6 +68,24 @@ TEST_CASE(
     CHECK(agrees);
     CHECK(next == kSlotCount);
   }
+}
+
+TEST_CASE("a pattern gives a tag to keys that have none") {
+  const std::vector<std::string> patterns = {"bull:*:", "queues:*", "app*:jobs", "bull"};
+  const Slot of_queue = KeySlot("{bull:mail:}");
+  UseKeyTags(patterns);
+  CHECK(KeySlot("bull:mail:17:lock") == of_queue);
+  CHECK(HashedPart("bull:mail:wait") == "bull:mail:");
+  CHECK(HashedPart("bull::wait") == "bull::");
+  CHECK(HashedPart("bull:mail") == "bull");
+  CHECK(HashedPart("queues:default") == "queues:default");
+  CHECK(HashedPart("queues:default:reserved") == "queues:default");
+  CHECK(HashedPart("app7:jobs:1") == "app7:jobs");
+  CHECK(HashedPart("bull:{mail}:wait") == "mail");
+  CHECK(HashedPart("bull:{}:wait") == "bull:{}:");
+  for (const std::string_view key : {"", "bul", "queues", "app7:job", "app:7:jobs", "my:bull:a:b"})
+    CHECK(HashedPart(key) == key);
+  UseKeyTags({});
 }
 
 TEST_CASE("partition counts outside 1..16384 are not valid") {

@@ -69,6 +69,20 @@ TEST_CASE("A node's file written from FORMAT.md is read as it says") {
   CHECK((*folder)->state() == NodeState{NodeId(11), Incarnation(2), 33, "promised"});
 }
 
+TEST_CASE("A node's file of version 2 has key tags, and only they make one") {
+  SimDisk disk;
+  disk.SetContent("dir/node", FromCorpus("node_tags.bin"));
+  const auto folder = NodeFolder::Open(&disk, "dir", [](const std::string&) { return 0; });
+  REQUIRE(folder.ok());
+  NodeState state = (*folder)->state();
+  CHECK(state == NodeState{NodeId(11), Incarnation(2), 33, "promised", "bull:*:"});
+  REQUIRE((*folder)->Save(state).ok());
+  CHECK(disk.Content("dir/node") == FromCorpus("node_tags.bin"));
+  state.key_tags.clear();
+  REQUIRE((*folder)->Save(state).ok());
+  CHECK(disk.Content("dir/node") == FromCorpus("node.bin"));
+}
+
 TEST_CASE("Files of another format version say which server reads them") {
   LogBench bench;
   bench.disk.SetContent("dir/log.0000000000000000", FromCorpus("newer.bin"));

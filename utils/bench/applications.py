@@ -68,7 +68,7 @@ def parse_options() -> argparse.Namespace:
         parser.add_argument(program, type=lambda path: os.path.abspath(shutil.which(path) or path))
     usual, cases = ["peer", "single", "cache", "copies"], [*COUNTS, "flush"]
     parser.add_argument("--object-cache", metavar="FILE")
-    parser.add_argument("--setups", nargs="+", choices=[*usual, "pair", "five"], default=usual)
+    parser.add_argument("--setups", nargs="+", choices=[*usual, "pair", "five", "tags"], default=usual)
     parser.add_argument("--cases", nargs="+", choices=cases, default=cases)
     parser.add_argument("--rounds", type=int, default=3)
     options = parser.parse_args()

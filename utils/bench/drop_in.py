@@ -10,6 +10,7 @@ single  one SERVER
 cache   three nodes of SERVER, set as in conf/cache.conf
 copies  three nodes with three copies and a log
 five    five nodes, likewise; only if it is named
+tags    as copies, with a cluster-key-tag for the queues; only if it is named
 former  as copies, with the server of --former
 
 All are up at once and take turns. The connections are spread over the standalone ports, and each sends its next request when it
@@ -41,6 +42,7 @@ from suite.cpu_time import threads_cpu_ns  # noqa: E402
 KEY_COUNT = 200_000
 VALUE = "v" * 100
 BULK = f"$100\r\n{VALUE}\r\n"
+TAGS = ("cluster-key-tag bull:*: q:*:",)
 CACHE = ("cluster-durability none", "cluster-copies 2", "cluster-on-quorum-loss best-copy", "maxmemory 1gb",
          "maxmemory-policy allkeys-lru")
 LIMITER = "if redis.call('INCR', KEYS[1]) == 1 then redis.call('PEXPIRE', KEYS[1], 60000) end return 1"
@@ -193,7 +195,7 @@ def start(name: str, options: argparse.Namespace, stack: contextlib.ExitStack) -
         wait_for(lambda: answers(port), "twemproxy")
         return Setup([proxy.pid, *(shard.process.pid for shard in shards)], [port])
     cluster = StandaloneCluster(options.former if name == "former" else options.server, 5 if name == "five" else 3,
-                                CACHE if name == "cache" else (), threads=(1,))
+                                {"cache": CACHE, "tags": TAGS}.get(name, ()), threads=(1,))
     stack.callback(cluster.stop)
     cluster.start_placed()
     return Setup([node.process.pid for node in cluster.nodes], [node.standalone_port for node in cluster.nodes])
@@ -277,7 +279,7 @@ def main() -> None:
     for program in "server", "peer", "--former":
         parser.add_argument(program, type=lambda path: os.path.abspath(shutil.which(path) or path))
     usual = ["pair", *(["proxy"] if shutil.which("nutcracker") else []), "single", "cache", "copies"]
-    parser.add_argument("--setups", nargs="+", choices=[*usual, "peer", "five"], default=usual)
+    parser.add_argument("--setups", nargs="+", choices=[*usual, "peer", "five", "tags"], default=usual)
     parser.add_argument("--cases", nargs="+", choices=list(CASES), default=list(CASES))
     parser.add_argument("--seconds", type=float, default=1.5)
     parser.add_argument("--rounds", type=int, default=3)

@@ -34,8 +34,9 @@ struct ClusterHealth {
   // Balancing by load, and scaling.
   struct Load {
     std::string_view balance = "waiting";
-    uint64_t cpu_percent = 0;      // this node's, per thread
-    uint64_t busiest_percent = 0;  // the busiest node's CPU use, relative to the mean
+    uint64_t cpu_percent = 0;                // this node's, per thread
+    uint64_t busiest_percent = 0;            // the busiest node's CPU use, relative to the mean
+    uint64_t largest_partition_percent = 0;  // of the bytes of this node's keys and copies
     // Ordered by this node since it started.
     uint64_t leads_moved = 0;
     uint64_t copies_moved = 0;

@@ -82,6 +82,7 @@ std::string HealthInfo(const ClusterHealth& health) {
   const ClusterHealth::Load& load = health.load;
   line("cluster_cpu_percent", load.cpu_percent);
   line("cluster_busiest_percent", load.busiest_percent);
+  line("cluster_largest_partition_percent", load.largest_partition_percent);
   text += "cluster_balance:" + std::string(load.balance) + "\r\n";
   line("cluster_stats_leads_balanced", load.leads_moved);
   line("cluster_stats_copies_balanced", load.copies_moved);

@@ -215,14 +215,14 @@ void SlotStats(CommandContext& context, ArgCursor args) {
 
 namespace {
 
-// A short text whose slot it is.
+// A short tag of the slot, with its braces.
 std::string TagOf(int slot) {
   constexpr std::string_view kLetters =
       "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
   for (const char first : kLetters) {
     for (const char second : kLetters) {
       for (const char third : kLetters) {
-        std::string tag{first, second, third};
+        std::string tag{'{', first, second, third, '}'};
         if (KeySlot(tag).value() == slot) return tag;
       }
     }
@@ -252,8 +252,8 @@ std::optional<ClusterCursor> ParseClusterCursor(std::string_view text, std::stri
 
 std::string NextCursor(std::string_view seed, int slot, uint64_t position) {
   if (slot == kSlotCount) return "0";
-  return Format("%s-{%s}-%llu", position == 0 ? "0" : std::string(seed).c_str(),
-                TagOf(slot).c_str(), static_cast<unsigned long long>(position));
+  return Format("%s-%s-%llu", position == 0 ? "0" : std::string(seed).c_str(), TagOf(slot).c_str(),
+                static_cast<unsigned long long>(position));
 }
 
 void ClusterScan(CommandContext& context, ArgCursor args) {

@@ -95,7 +95,10 @@ NodeSettings Consensus::Settings() const {
 Status Consensus::Start(const std::function<void(const SharedChange&)>& follow) {
   NodeRecovered& recovered = restorer_.recovered();
   const uint16_t port = addresses_.ReadOptions();
-  identity_.cluster = ClusterTag(HashBytes(context_.options->name, 0x746f7263));
+  // Nodes that differ in where keys live must never talk, whatever their release.
+  const std::string key_tags = KeyTagsOf(*context_.options);
+  identity_.cluster = ClusterTag(
+      HashBytes(context_.options->name + (key_tags.empty() ? "" : "\n" + key_tags), 0x746f7263));
   for (const NodeAddress& seed : addresses_.seeds()) gate_.AddSeed(seed);
   identity_.self = recovered.id;
   identity_.versions = {.min = 1, .max = FrameVersionOf(ClusterVersion::kNewest)};

@@ -43,6 +43,17 @@ uint64_t BusiestPercent(const std::vector<ReportedLoad>& loads) {
   return cpu == 0 ? 100 : PercentOf(busiest * threads / cpu);
 }
 
+uint64_t LargestPartitionPercent(const SharedLoad& load) {
+  uint64_t largest = 0;
+  uint64_t all = 0;
+  for (const SharedLoad::Partition& partition : load.partitions) {
+    const uint64_t bytes = partition.bytes.load(std::memory_order_relaxed);
+    largest = std::max(largest, bytes);
+    all += bytes;
+  }
+  return all == 0 ? 0 : largest * 100 / all;
+}
+
 std::string RoundText(const Node& node, const BalanceRound& round) {
   const std::string moves =
       Format("moving %zu leads and %zu copies", round.lead_count, round.copy_count);
@@ -67,6 +78,7 @@ void LoadDriver::Look(GossipNow now) {
   look_at_ = std::max(look_at_ + kLoadLookUs, now.mono + kLoadLookUs / 2);
   gauge_.Measure(now.mono);
   view_.cpu_percent = PercentOf(gauge_.cpu() / static_cast<double>(context_->shards.size()));
+  view_.largest_partition_percent = LargestPartitionPercent(context_->shared_state->load);
   if (!context_->node->founded()) return;
   const Survey survey = TakeSurvey();
   view_.busiest_percent = BusiestPercent(survey.loads);

@@ -13,6 +13,7 @@ namespace torc::cluster {
 Status LogRestorer::Run(const LoadBase& load, const Restore& restore,
                         const std::optional<EndMark>& mark) {
   restore_ = restore;
+  TORC_RETURN_IF_ERROR(CheckKeyTags());
   auto recovered = ReadLog(load, mark);
   if (recovered.status().code() == StatusCode::kCorruption && HasOtherCopies()) {
     TORC_RETURN_IF_ERROR(SetLogAside(recovered.status()));
@@ -36,6 +37,19 @@ Status LogRestorer::Run(const LoadBase& load, const Restore& restore,
   compactor_->NoteBase(base_bytes_);
   compactor_->NoteReceived(received_bytes_);
   return Status::Ok();
+}
+
+// With other tags the log's keys would land in partitions that are not theirs.
+Status LogRestorer::CheckKeyTags() const {
+  const NodeState& state = context_->folder->state();
+  const bool is_bound = state.cluster_id != 0 || !state.bootstrap.empty();
+  if (!is_bound || state.key_tags == KeyTagsOf(*context_->options)) return Status::Ok();
+  const std::string was = state.key_tags.empty() ? "without cluster-key-tag"
+                                                 : "with 'cluster-key-tag " + state.key_tags + "'";
+  return Status::InvalidArgument("the cluster of " + context_->folder->directory() +
+                                 " was created " + was +
+                                 ": set it as it was. To change it, import the keys into a new "
+                                 "cluster (torc-admin import)");
 }
 
 // Whether damage here can be made good by other nodes, as far as is known before the log is read.
@@ -149,6 +163,10 @@ Status LogRestorer::Identify(const RecoveredLog& recovered) {
         "anew from the log",
         context_->folder->directory().c_str());
     state = std::move(*in_log);
+    TORC_RETURN_IF_ERROR(context_->folder->Save(state));
+  }
+  if (const std::string tags = KeyTagsOf(*context_->options); state.key_tags != tags) {
+    state.key_tags = tags;
     TORC_RETURN_IF_ERROR(context_->folder->Save(state));
   }
   if (state.node == NodeId()) state.node = NodeId(context_->entropy->Seed() | 1);

@@ -40,6 +40,7 @@ class LogRestorer final : private RecoverySink {
   bool OnAvailable(uint64_t boot, std::string_view records) override;
   void OnProgress(uint64_t read_bytes, uint64_t total_bytes) override;
 
+  Status CheckKeyTags() const;
   bool HasOtherCopies() const;
   StatusOr<RecoveredLog> ReadLog(const LoadBase& load, const std::optional<EndMark>& mark);
   Status SetLogAside(const Status& why);

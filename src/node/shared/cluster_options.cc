@@ -46,6 +46,28 @@ Status CheckSlotStats(ConfigWords words) {
   return Status::InvalidArgument("argument must be 'yes' or 'no', or any of cpu, net and mem");
 }
 
+Status CheckKeyTags(ConfigWords patterns) {
+  constexpr size_t kPatternsMax = 32;
+  constexpr size_t kPatternBytesMax = 256;
+  if (patterns.size() > kPatternsMax)
+    return Status::InvalidArgument(Format("it takes at most %zu patterns", kPatternsMax));
+  for (const std::string& pattern : patterns) {
+    if (pattern.size() > kPatternBytesMax)
+      return Status::InvalidArgument(Format("a pattern has at most %zu bytes", kPatternBytesMax));
+    if (pattern.find_first_of(" {}?[") != std::string::npos) {
+      return Status::InvalidArgument(
+          "'" + pattern + "' has a blank, a brace, ? or [. The only wildcard is *, as in bull:*:");
+    }
+    for (const std::string_view segment : Split(pattern, ':')) {
+      if (segment.find('*') >= segment.size() - 1) continue;
+      return Status::InvalidArgument("in '" + pattern +
+                                     "' a * must be last or stand before a colon: it matches up "
+                                     "to the key's next colon");
+    }
+  }
+  return Status::Ok();
+}
+
 constexpr ConfigChoice kReadCopies[] = {{"strong", static_cast<int>(ReadCopies::kMost)},
                                         {"majority", static_cast<int>(ReadCopies::kMost)},
                                         {"session", static_cast<int>(ReadCopies::kSession)},
@@ -295,6 +317,14 @@ void NormalizeClusterOptions(ClusterOptions* options) {
   options->nodes = AddressWords(options->nodes);
   options->joins = AddressWords(options->joins);
   options->announce_host = WithoutBrackets(options->announce_host);
+  std::erase(options->key_tags, "");
+  if (!options->key_tags.empty()) options->forwards = options->crosses_slots = true;
+}
+
+std::string KeyTagsOf(const ClusterOptions& options) {
+  std::string line;
+  for (const std::string& pattern : options.key_tags) line += (line.empty() ? "" : " ") + pattern;
+  return line;
 }
 
 uint8_t LeadPriorityOf(const LiveOptions& options) {
@@ -339,6 +369,7 @@ void DeclareClusterOptions(ConfigRegistry& config, ClusterOptions* options,
       CheckSlotStats);
   config.YesNo(immutable("cluster-forward"), &options->forwards);
   config.YesNo(immutable("cluster-cross-slot"), &options->crosses_slots);
+  config.Words(immutable("cluster-key-tag"), &options->key_tags, {}, CheckKeyTags);
   config.Words(immutable("cluster-available-prefix"), &options->available_prefixes);
   config.Integer({.name = "cluster-partitions", .min = 1, .max = kSlotCount, .immutable = true},
                  &options->partitions);

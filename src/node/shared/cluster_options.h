@@ -119,12 +119,15 @@ struct ClusterOptions {
   // cluster-slot-stats-enabled: no, yes, or, as in later Redis releases, a list of stats.
   std::vector<std::string> slot_stats{"no"};
   bool counts_slots = false;
-  bool forwards = false;       // cluster-forward
-  bool crosses_slots = false;  // cluster-cross-slot
+  bool forwards = false;                // cluster-forward
+  bool crosses_slots = false;           // cluster-cross-slot
+  std::vector<std::string> key_tags{};  // cluster-key-tag; fixed when the cluster is created
   std::vector<std::string> available_prefixes{};
   bool recovers_unsafely = false;  // --unsafe-recover; for this start only
 };
 
+// The patterns of cluster-key-tag, as in its line.
+std::string KeyTagsOf(const ClusterOptions& options);
 bool CountsSlots(const ClusterOptions& options);
 inline bool IsDiskless(const ClusterOptions& options) {
   return options.durability == DurabilitySetting::kNone;
@@ -137,7 +140,7 @@ void DeclareClusterOptions(ConfigRegistry& config, ClusterOptions* options,
                            const ConfigApply& apply_secrets);
 
 // Call it after loading the config: rewrites the node lists to one plain address per word, without
-// duplicates.
+// duplicates, and turns on what cluster-key-tag needs.
 void NormalizeClusterOptions(ClusterOptions* options);
 
 // Parses "host:port" or "host:port@bus-port". In the first form the bus port is `usual_bus_port`,

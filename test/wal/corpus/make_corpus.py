@@ -111,6 +111,7 @@ def manifest(first=0, synced=0, base=None, version=1):
 
 def node(version=1):
     out = b"TORCNODE" + u(4, version) + u(8, 11) + u(8, 2) + u(8, 33) + blob(b"promised")
+    out += blob(b"bull:*:") if version == 2 else b""
     return out + crc(out)
 
 
@@ -135,6 +136,7 @@ INPUTS = {
     "manifest_with_base": (MANIFEST, manifest(base=b"base.0000000000000000")),
     "manifest_newer": (MANIFEST, manifest(version=2)),
     "node": (NODE, node()),
+    "node_tags": (NODE, node(2)),
 }
 
 
