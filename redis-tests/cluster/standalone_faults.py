@@ -11,6 +11,7 @@ of both accounts. Others read all accounts at once, or pop jobs that transaction
   - one order of all transfers fits all lists, and puts none before one that was acknowledged before it began;
   - each job is popped once, but for those that were on their way to a client whose own node failed;
   - writes within one slot run exactly once, also while the links between nodes break;
+  - the MSETs of a pipeline, which overlap, are whole and keep their order on each key;
   - no client loses its connection unless its own node was struck.
 """
 import argparse
@@ -133,6 +134,22 @@ class Run:
         self.tallies[client] = tally
         time.sleep(0.005)  # a rate, not a wait
 
+    def overlap(self, link, rng, name):
+        groups = [[f"wide:{name}:{group}:{part}" for part in range(3)] for group in range(4)]
+        written = [rng.choice(groups) for _ in range(8)]
+        link.send(*(("MSET", *(word for key in keys for word in (key, value))) for value, keys in enumerate(written)),
+                  *(("MGET", *keys) for keys in groups), *(("DEL", *keys) for keys in groups))
+        replies = [link.read_item() for _ in range(len(written) + 2 * len(groups))]
+        last = {keys[0]: b"%d" % value for value, keys in enumerate(written) if replies[value] == "OK"}
+        values = [last.get(keys[0]) for keys in groups]
+        expected = ["OK"] * len(written) + [[value] * 3 for value in values] + [3 if value else 0 for value in values]
+        for reply, right in zip(replies, expected):
+            if isinstance(reply, ReplyError):
+                self.refused(reply)
+            elif reply != right:
+                self.faults.append(f"pipeline {name} got {reply} in place of {right}")
+        time.sleep(0.03)  # a rate, not a wait
+
     def fill_log(self, link, rng, _name):
         """So that checkpoints are made, and nodes that come back get whole partitions."""
         try:
@@ -163,7 +180,7 @@ class Run:
         self.strikes.update(nodes)
 
     def play(self, seconds):
-        acts = [self.transfer] * 6 + [self.read] * 2 + [self.pop] * 3 + [self.count] * 3 + [self.fill_log]
+        acts = [self.transfer] * 6 + [self.read] * 2 + [self.pop] * 3 + [self.count] * 3 + [self.fill_log, self.overlap]
         threads = [threading.Thread(target=self.client, args=pair) for pair in enumerate(acts)]
         for thread in threads:
             thread.start()

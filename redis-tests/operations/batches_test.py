@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
-"""Writes over several slots that want the same keys commit in batches, and each still runs once and as a whole.
+"""Writes over several slots that want the same keys commit in batches, and each still runs once and as a whole. Those of one
+pipeline overlap.
 
 batches_test.py --server PATH [unittest's arguments]
 """
 import concurrent.futures
+import contextlib
 import os
 import sys
 import unittest
@@ -11,8 +13,9 @@ import unittest
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "cluster"))
 import cluster_test  # noqa: E402
 from cluster_under_test import ReplyError  # noqa: E402
+from paced_load import leader_ports, slot_of  # noqa: E402
 from server_under_test import take_flags  # noqa: E402
-from shortcuts_test import Shortcuts  # noqa: E402
+from shortcuts_test import KEYS, Shortcuts  # noqa: E402
 
 # Its later calls depend on the first one's reply, and its job's key is not declared.
 ADD_JOB = """local id = redis.call('INCR', KEYS[1])
@@ -117,6 +120,79 @@ class Batches(Shortcuts):
                 self.nodes[2].kill()
             ids = sorted(job for each in results for job in each)
         self.assertEqual(ids, list(range(1, self.assert_jobs_are_whole() + 1)))
+
+
+def group_of(number):
+    return [f"{number}:{part}" for part in range(4)]
+
+
+def set_group(number, value):
+    return "MSET", *(word for key in group_of(number) for word in (key, value))
+
+
+class Overlap(Shortcuts):
+    def values_of(self, number):
+        return set(self.links[0].call("MGET", *group_of(number)))
+
+    def test_replies_keep_their_order_among_commands_of_every_kind(self):
+        between = [([("NOSUCH",)], ["ERR"]), ([("MSET", "a", 1, "b")], ["ERR"]), ([("PING",)], ["PONG"]),
+                   ([("SELECT", 1), set_group(0, "other"), ("SELECT", 0)], ["OK"] * 3),
+                   ([("CLIENT", "REPLY", "SKIP"), set_group(-1, "silent")], []),
+                   ([("MULTI",), set_group(-2, 1), ("EXEC",)], ["OK", "QUEUED", "['OK']"]),
+                   ([("QUORUM", "k", "W", "all", *set_group(-3, 1)), ("WAIT", 2, 0)], ["OK", "2"])]
+        for link in self.links:
+            commands, expected = [], []
+            for number, (others, replies) in enumerate(between * 3):
+                commands += [set_group(number, "old"), set_group(100, number), *others, set_group(number, "new"),
+                             ("UNLINK", *group_of(100)), ("APPEND", f"{number}:0", "er")]
+                expected += ["OK", "OK", *replies, "OK", "4", "5"]
+            link.send(*commands)
+            self.assertEqual([str(link.read_item()).split()[0] for _ in expected], expected)
+            self.assertEqual(self.values_of(0), {b"new", b"newer"})
+
+    def test_a_write_that_waits_holds_up_only_those_of_its_keys(self):
+        for order, overtakes in ("relaxed", True), ("strict", False):
+            self.nodes[0].call("CONFIG", "SET", "pipeline-order", order)
+            leaders = leader_ports(self.link(self.nodes[0].port))
+            near = [key for key in KEYS if leaders[slot_of(key)] != self.nodes[1].port][:4]
+            far = next(key for key in KEYS if leaders[slot_of(key)] == self.nodes[1].port)
+            link = self.link(self.nodes[0].standalone_port)
+            self.nodes[1].call("CLIENT", "PAUSE", 60_000, "WRITE")
+            link.send(("MSET", far, order, near[0], order), ("MSET", near[1], order, near[2], order),
+                      ("MSET", near[2], "last", near[3], "last"))
+            self.until(lambda: b"transaction" in self.nodes[0].call("CLIENT", "LIST"), 60)
+            if overtakes:
+                self.until(lambda: self.links[0].call("GET", near[1]) == b"relaxed", 60)
+            self.assertEqual(self.links[0].call("MGET", near[1], near[3]), [b"relaxed", None])
+            self.nodes[1].call("CLIENT", "UNPAUSE")
+            self.assertEqual([link.read() for _ in range(3)], ["OK"] * 3)
+            self.assertEqual(self.links[0].call("DEL", near[3]), 1)
+
+    def test_clients_that_leave_or_are_killed_leave_whole_writes_and_no_locks(self):
+        for number in range(12):
+            link = self.link(self.nodes[number % 3].standalone_port)
+            client_id = link.call("CLIENT", "ID")
+            link.send(*(set_group(each, number) for each in range(200)))
+            link.read()
+            if number % 2 == 0:
+                self.links[number % 3].call("CLIENT", "KILL", "ID", client_id)
+            link.close()
+        self.assertEqual({len(self.values_of(number)) for number in range(200)}, {1})
+        self.assertEqual(set(self.pipeline(self.links[1], [set_group(number, 0) for number in range(200)])), {"OK"})
+        self.until(lambda: all(b"transaction" not in node.call("CLIENT", "LIST") for node in self.nodes), 60)
+
+    def test_through_a_failover_each_reply_is_its_own(self):
+        link, replies = self.links[0], []
+        link.send(*(set_group(number, "set") for number in range(1500)))
+        with contextlib.suppress(ConnectionError):  # at an unknown outcome
+            while len(replies) < 1500:
+                replies.append(link.read_item())
+                if len(replies) == 50:
+                    self.nodes[2].kill()
+        self.links[0] = self.link(self.nodes[1].standalone_port)
+        self.cluster.wait_ok()
+        self.assertEqual([self.values_of(number) for number in range(len(replies))],
+                         [{b"set" if reply == "OK" else None} for reply in replies])
 
 
 if __name__ == "__main__":

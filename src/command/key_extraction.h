@@ -46,4 +46,9 @@ struct CommandPlan {
 };
 CommandPlan PlanOf(const Command& command, Argv argv, int partition_count);
 
+// Whether it does the same to each of its keys, as MGET, MSET and DEL do.
+inline bool IsSplitByKey(const Command& command) {
+  return command.spec.tips.starts_with("REQUEST_POLICY:MULTI_SHARD");
+}
+
 }  // namespace torc

@@ -307,7 +307,7 @@ std::string_view Connection::WaitsFor() const {
   if (waiting == Waiting::kQuota) return "user-limit";
   if (session_.fills != nullptr && session_.fills->withholds_reply()) return "fill";
   if (IsBlocked(session_) || forwarded.blocks) return {};
-  if (IsCoordinated(session_)) return "transaction";
+  if (IsCoordinated(session_) || forwarded.overlapping != nullptr) return "transaction";
   if (forwarded.awaited > 0) return "other-node";
   return held ? "commit" : "";
 }

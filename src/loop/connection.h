@@ -3,6 +3,8 @@
 // Connection: one client's socket with its session, what it has sent and not yet been served, and
 // the parser's place in it. Callbacks only collect; ShardLoop executes.
 
+#include <absl/container/flat_hash_set.h>
+
 #include <algorithm>
 #include <cstdint>
 #include <functional>
@@ -46,6 +48,16 @@ struct UserSeat {
   bool has_turn = false;    // it has waited, and comes before those that still do
 };
 
+// A pipeline's writes over several slots that are under way together.
+struct OverlappingWrites {
+  struct Write {
+    uint64_t number;  // the coordinator's
+    uint32_t reply_slot;
+  };
+  std::vector<Write> writes;
+  absl::flat_hash_set<uint64_t> keys;  // the hashes of theirs, and of those that they overlapped
+};
+
 // A connection's commands that other nodes have (NodeForwarder).
 struct ForwardedCalls {
   size_t awaited = 0;       // replies
@@ -64,6 +76,7 @@ struct ForwardedCalls {
   // A script that its leader is trying, and that is coordinated here if the trial fails.
   const Command* tried = nullptr;
   std::vector<std::string> tried_args;
+  std::unique_ptr<OverlappingWrites> overlapping;  // null: none
 };
 
 // Told when a connection has something for the execute phase.

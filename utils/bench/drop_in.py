@@ -82,6 +82,10 @@ def get_many(count: int = 10) -> Request:
     return [("MGET", *(key() for _ in range(count)))], f"*{count}\r\n" + BULK * count
 
 
+def put_many() -> Request:
+    return [("MSET", *(word for _ in range(10) for word in (key(), VALUE)))], "+OK\r\n"
+
+
 def pipeline(requests: list[Request]) -> Request:
     return [command for commands, _ in requests for command in commands], "".join(reply for _, reply in requests)
 
@@ -136,7 +140,8 @@ CASES = {
     "MGET-100": Case(lambda: get_many(100), ()),
     "SET": Case(put, ()),
     "16-SETs": Case(lambda: pipeline([put() for _ in range(16)]), ()),
-    "MSET-10": Case(lambda: ([("MSET", *(word for _ in range(10) for word in (key(), VALUE)))], "+OK\r\n"), ()),
+    "MSET-10": Case(put_many, ()),
+    "16-MSETs": Case(lambda: pipeline([put_many() for _ in range(16)]), (), 1),
     "limiter": Case(limiter),
     "tagged": Case(tagged),
     "job": Case(lambda: job("q:mail:")),

@@ -66,7 +66,8 @@ int64_t NodeForwarder::NowNs() const {
 void NodeForwarder::NoteForwards(Connection& connection) {
   const ForwardedCalls& calls = connection.forwarded;
   connection.session().forwards = calls.awaited > 0 || calls.own != nullptr ||
-                                  calls.has_lost_watch || calls.copy_slot_bits != 0;
+                                  calls.has_lost_watch || calls.copy_slot_bits != 0 ||
+                                  calls.overlapping != nullptr;
 }
 
 // --- Where a command goes
@@ -213,6 +214,9 @@ Route NodeForwarder::Reroute(Session& session, const Command& command, Argv argv
   Connection& connection = *parts_.batch->current().connection;
   if (connection.forwarded.copy_slot_bits != 0 && FollowsCopyRead(connection, route.slot))
     return AwaitReplies(connection);
+  if (route.kind == Route::Kind::kCoordinated && Overlaps(connection, command, argv))
+    return {.kind = Route::Kind::kSent};
+  if (connection.forwarded.overlapping != nullptr) return AwaitReplies(connection);
   if (route.kind == Route::Kind::kCoordinated) {
     if (session.replies.awaited() > 0) return AwaitReplies(connection);
     if (session.transaction != nullptr && command.Has(kRunsQueue))

@@ -73,7 +73,7 @@ class NodeForwarder final : public Forwarder {
   bool has_news() const { return !news_.empty(); }
   // Sends the turn's commands; call it at the end of the turn.
   void Flush();
-  // Called when the client's connection closes: ends its dedicated link, if it has one.
+  // Called when the client's connection closes: ends its dedicated link and overlapping writes.
   void Abandon(Connection& connection);
 
  private:
@@ -108,6 +108,14 @@ class NodeForwarder final : public Forwarder {
   bool SendsToCopy(Connection& connection, const Command& command, Argv argv, int slot);
   // Whether a command of that slot could overtake a read that SendsToCopy has sent.
   static bool FollowsCopyRead(Connection& connection, int slot);
+
+  // --- node_forwarder_overlap.cc: a pipeline's writes over several slots
+  bool MayOverlap(const Connection& connection, const Command& command, Argv argv) const;
+  // Begins a coordinated command beside the connection's earlier ones, if it may.
+  bool Overlaps(Connection& connection, const Command& command, Argv argv);
+  // An empty reply closes the connection.
+  void EndOverlap(Connection& connection, uint32_t slot, std::string_view reply);
+  void AbandonOverlapping(Connection& connection);
 
   static uint64_t BitOfSlot(int slot) {
     return slot == kNoSlot ? UINT64_MAX : uint64_t{1} << (slot % 64);

@@ -87,6 +87,7 @@ void NodeForwarder::Release(Connection& connection, Reuse reuse) {
 }
 
 void NodeForwarder::Abandon(Connection& connection) {
+  AbandonOverlapping(connection);
   NodeLink* const link = connection.forwarded.own;
   if (link == nullptr) return;
   link->Dismiss();

@@ -202,8 +202,8 @@ void GiveKeptReply(TxnLink* link, Session& client, const KeptReply& kept) {
 }
 
 void ConcludeWithout(TxnLink* link, Session& client, const TxnRequest& request,
-                     std::string_view reply) {
-  Conclusion(link, &client, request).RunItself(reply);
+                     std::string_view reply, KeptReply* kept) {
+  Conclusion(link, &client, request, kept).RunItself(reply);
 }
 
 }  // namespace torc::cluster

@@ -11,7 +11,7 @@
 
 namespace torc::cluster {
 
-// A reply that ConcludeWith leaves here, where it is given one, and not with the client.
+// A reply that a conclusion leaves here, where it is given one, and not with the client.
 struct KeptReply {
   std::string bytes;
   uint64_t awaited = 0;  // for ReplyQueue::HoldNew
@@ -31,6 +31,6 @@ void ConcludeReads(TxnLink* link, Session& client, const TxnRequest& request, co
 void GiveKeptReply(TxnLink* link, Session& client, const KeptReply& kept);
 // It has had no effect: `reply` is an error or nil.
 void ConcludeWithout(TxnLink* link, Session& client, const TxnRequest& request,
-                     std::string_view reply);
+                     std::string_view reply, KeptReply* kept);
 
 }  // namespace torc::cluster

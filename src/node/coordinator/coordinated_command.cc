@@ -127,7 +127,7 @@ void CoordinatedCommand::Receive(TxnMessage&& message) {
 }
 
 void CoordinatedCommand::Postpone() {
-  if (client_->cluster->postponed.has_value()) return;
+  if (client_->cluster->postponed.has_value() || request_.on_reply != nullptr) return;
   client_->cluster->postponed.emplace();
   postponed_until_ = parts_->link->now() + kPostponeUs;
 }
@@ -415,6 +415,18 @@ void CoordinatedCommand::AwaitSharedTexts() {
   began_at_ = due_ = parts_->link->now();
 }
 
+CoordinatedCommand::Next CoordinatedCommand::ConcludeAside() {
+  KeptReply kept;
+  if (reply_.has_value()) {
+    ConcludeWithout(parts_->link, *client_, request_, *reply_, &kept);
+  } else {
+    ConcludeWith(parts_->link, *client_, request_, program_.get(), &kept);
+  }
+  if (kept.awaited != 0) client_->replies.HoldNew(kept.awaited);
+  request_.on_reply(kept.bytes);
+  return Next::kOver;
+}
+
 CoordinatedCommand::Next CoordinatedCommand::Conclude() {
   const Shard& shard = *parts_->link->state().parts.shard;
   const Services& services = parts_->link->state().parts.shard->services();
@@ -428,6 +440,7 @@ CoordinatedCommand::Next CoordinatedCommand::Conclude() {
       ConcludeAlone(parts_->link, user_name_, request_, program_.get());
   }
   if (client_ == nullptr) return Next::kOver;
+  if (request_.on_reply != nullptr) return ConcludeAside();
   Session& client = *client_;
   const auto is_text = [](const TxnRequest::Item& item) {
     return ChangesSharedText(*item.command);
@@ -444,7 +457,7 @@ CoordinatedCommand::Next CoordinatedCommand::Conclude() {
   if (kept_.has_value()) {
     GiveKeptReply(parts_->link, client, *kept_);
   } else if (reply_.has_value()) {
-    ConcludeWithout(parts_->link, client, request_, *reply_);
+    ConcludeWithout(parts_->link, client, request_, *reply_, nullptr);
   } else if (read_.has_value()) {
     ConcludeReads(parts_->link, client, request_, read_->replies());
   } else {

@@ -78,6 +78,7 @@ class CoordinatedCommand final : private QueuedWrite {
   // Messages and invalidations follow the reply, as on a single server, unless that takes long.
   void EndPostponing();
   Next Conclude();
+  Next ConcludeAside();
   // Its conclusion has changed users, libraries or indexes: the request becomes one that waits for the other nodes.
   void AwaitSharedTexts();
   // Gives the client the error, unless the program can go on. Returns whether it has.

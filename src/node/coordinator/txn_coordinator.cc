@@ -8,6 +8,7 @@
 #include "command/acl/access.h"
 #include "features/scripting/scripting.h"
 #include "node/coordinator/search_plans.h"
+#include "node/shard/client_state.h"
 #include "node/wire/txn_times.h"
 #include "resp/errors.h"
 #include "resp/resp_text.h"
@@ -253,14 +254,36 @@ void TxnCoordinator::Begin(Session& client, const Command& command, Argv argv) {
   if (MayTryInSlot(client, command, argv)) trials_.NoteCoordinated(argv[1]);
   if (command.full_name == "watch") AddWatches(client, number, &request);
   client.cluster->coordinated = number;
+  Add(number, client, std::move(request));
+}
+
+uint64_t TxnCoordinator::BeginAside(Session& client, const Command& command, Argv argv,
+                                    TxnRequest::OnReply on_reply) {
+  const uint64_t number = last_number_ += kAttemptNumbers;
+  TxnRequest request;
+  request.command = &command;
+  request.items.push_back(ItemOf(command, argv, client.db));
+  request.on_reply = std::move(on_reply);
+  Add(number, client, std::move(request));
+  return number;
+}
+
+void TxnCoordinator::Add(uint64_t number, Session& client, TxnRequest request) {
+  const Command& command = *request.command;
+  if (command.Has(kWrite) || command.Has(kRunsQueue) || RunsScript(command))
+    NoteWrite(client, std::nullopt, WriteCopies::kMost, state_->parts);
   commands_[number] = {
       std::make_unique<CoordinatedCommand>(&parts_, number, &client, std::move(request)), {}};
   ready_.insert(number);
 }  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): the map owns it
 
 void TxnCoordinator::Forget(Session& client) {
-  const auto found = commands_.find(std::exchange(client.cluster->coordinated, 0));
   client.cluster->postponed.reset();
+  Forget(std::exchange(client.cluster->coordinated, 0));
+}
+
+void TxnCoordinator::Forget(uint64_t number) {
+  const auto found = commands_.find(number);
   if (found == commands_.end()) return;
   found->second.command->Abandon();
   ready_.insert(found->first);

@@ -34,6 +34,11 @@ class TxnCoordinator {
   // For a route of kCoordinated. The client's further commands wait until it has the reply.
   void Begin(Session& client, const Command& command, Argv argv);
   void Forget(Session& client);
+  // The same while the client goes on, for a command that needs nothing but its keys. Returns its
+  // number. `on_reply` is called in a later Advance, unless Forget comes first.
+  uint64_t BeginAside(Session& client, const Command& command, Argv argv,
+                      TxnRequest::OnReply on_reply);
+  void Forget(uint64_t number);
   void Unblock(const Session& client, std::string_view error);
 
   void Receive(TxnMessage&& message);
@@ -61,6 +66,7 @@ class TxnCoordinator {
   size_t TravellingBytes(const Command& command, Argv argv) const;
   void AddQueue(Session& client, TxnRequest* request) const;
   void AddWatches(Session& client, uint64_t number, TxnRequest* request);
+  void Add(uint64_t number, Session& client, TxnRequest request);
   void Advance(uint64_t number);
   // Renews those of clients that still watch, and ends the others.
   void LookAtWatches(MonoUs now);

@@ -3,6 +3,7 @@
 // TxnProgram: what a client has asked for, one command or the queue of an EXEC, as it runs in one
 // attempt. Commands that concern only the client's connection run after the commit, in Conclude.
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -23,7 +24,11 @@ struct TxnRequest {
     CommandTable::Row row;
     std::string refusal{};  // its reply, in place of a run
   };
+  // Takes the reply, which is empty if the outcome is unknown.
+  using OnReply = std::function<void(std::string_view)>;
+
   const Command* command = nullptr;  // as the client has sent it
+  OnReply on_reply;                  // null: the client waits, and the reply is its next
   std::vector<Item> items;
   bool is_queue = false;
   bool is_too_large = false;               // by its arguments alone; a queue has no items then

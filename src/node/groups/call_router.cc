@@ -12,6 +12,7 @@
 #include "node/coordinator/txn_coordinator.h"
 #include "node/driver_bug.h"
 #include "node/reads/local_reads.h"
+#include "node/shard/client_state.h"
 #include "node/shard/copy_applier.h"
 #include "node/txn/receipts.h"
 #include "node/wire/messages.h"
@@ -26,14 +27,6 @@ constexpr int64_t kTextSpreadsUs = 500'000;
 
 constexpr std::string_view kBehindRefused =
     "TRYAGAIN a command before this one belongs to another node";
-
-ClusterSession& ClusterPartOf(Session& session, const ShardGroupsParts& parts) {
-  if (session.cluster == nullptr) [[unlikely]] {
-    session.cluster = std::make_unique<ClusterSession>(
-        static_cast<size_t>(parts.options->keyspace.partition_count), parts.now().value());
-  }
-  return *session.cluster;
-}
 
 size_t BytesOf(Argv argv) {
   size_t bytes = 0;
@@ -51,22 +44,6 @@ bool MayGrow(const Session& session, const Command& command) {
          (command.spec.group == torc::Group::kScripting && !command.Has(kReadonly));
 }
 
-// Records a write for WAIT and WAITAOF. Without `partition` it counts for all partitions.
-void NoteWrite(Session& session, std::optional<PartitionId> partition, WriteCopies copies,
-               const ShardGroupsParts& parts) {
-  if (session.visiting) return;
-  for (ClusterSession::Writes& writes : ClusterPartOf(session, parts).writes) {
-    if (partition.has_value()) {
-      writes.partitions[partition->value()] = true;
-    } else {
-      writes.partitions.assign(writes.partitions.size(), true);
-    }
-    if (copies == WriteCopies::kOne && !writes.unconfirmed_since_us.has_value()) {
-      writes.unconfirmed_since_us = parts.now().value();
-    }
-  }
-}
-
 }  // namespace
 
 void RunAvailableForm(CommandContext& context, ArgCursor /*args*/) {
@@ -80,8 +57,6 @@ CallRouter::CallRouter(ShardState* state, ShardMetadata* metadata, TxnCoordinato
 
 void CallRouter::Coordinate(Session& session, const Command& command, Argv argv) {
   SessionOf(session).fetch = 0;
-  const bool may_write = command.Has(kWrite) || command.Has(kRunsQueue) || RunsScript(command);
-  if (may_write) NoteWrite(session, std::nullopt, WriteCopies::kMost, state_->parts);
   coordinator_->Begin(session, command, argv);
 }
 

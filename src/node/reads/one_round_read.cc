@@ -31,8 +31,7 @@ bool MayReadInRounds(const ShardState& state) {
 }  // namespace
 
 bool OneRoundRead::Covers(const ShardState& state, const Session& client, const Command& command) {
-  return command.spec.tips.starts_with("REQUEST_POLICY:MULTI_SHARD") &&
-         state.reads->Covers(client, command) && MayReadInRounds(state);
+  return IsSplitByKey(command) && state.reads->Covers(client, command) && MayReadInRounds(state);
 }
 
 bool OneRoundRead::CoversQueue(const ShardState& state, const Session& client) {
