@@ -66,6 +66,8 @@ enum class DriverBug : uint8_t {
   kReadLocksNotRestored,  // a new leader forgets the read locks of intents
   // --- Batches (coordinator/write_queues.h)
   kBatchInterleaved,  // a write begins before the one ahead of it has asked its last steps
+  // --- Transactions beside reads at copies
+  kUncommittedReadAnswered,  // one that only reads gives up its locks before what it saw is committed
 };
 
 #ifdef TORC_PLANTED_DRIVER_BUGS

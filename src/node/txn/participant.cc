@@ -282,10 +282,22 @@ void Participant::Run(const TxnMessage& request, const LockSet& locks) {
     answer = AnswerTo(request, TxnMessage::Verdict::kTooLarge);
   if (is_unreadable) answer.answers = {std::string(kUnreadableKeyError)};
   answer.has_effects = !hold.effects.empty();
-  EndRun(request, std::move(answer));
+  hold.has_read_tail |= !request.steps.empty() && MayReadTail(request);
+  // Without effects it may give up its locks elsewhere as soon as it has this answer. A reader of
+  // copies could then see a later write there, and still miss what the transaction has seen here.
+  const bool awaits_commit = !answer.has_effects && std::exchange(hold.has_read_tail, false) &&
+                             !IsPlanted(DriverBug::kUncommittedReadAnswered);
+  EndRun(request, std::move(answer), awaits_commit);
 }
 
-void Participant::EndRun(const TxnMessage& request, TxnMessage&& answer) {
+bool Participant::MayReadTail(const TxnMessage& request) const {
+  const GroupTail& tail = state().GroupOf(request.partition).tail;
+  const auto is_in_tail = [&](const auto& lock) { return tail.MayHaveChanged(lock.first); };
+  return !tail.empty() && (request.locks.whole != LockMode::kNone ||
+                           std::ranges::any_of(request.locks.keys, is_in_tail));
+}
+
+void Participant::EndRun(const TxnMessage& request, TxnMessage&& answer, bool awaits_commit) {
   using Then = TxnMessage::Then;
   if (request.then == Then::kPrepare && answer.verdict == TxnMessage::Verdict::kOk) {
     changed_.insert(request.partition);  // it may give its locks up
@@ -293,7 +305,7 @@ void Participant::EndRun(const TxnMessage& request, TxnMessage&& answer) {
   }
   if (request.then == Then::kRelease) EraseHold({request.partition, request.id});
   // Locks alone tell nothing, and whatever follows finds out if they are lost.
-  if (request.steps.empty() || request.then == Then::kAnswer)
+  if (!awaits_commit && (request.steps.empty() || request.then == Then::kAnswer))
     return link_->Send(request.from, std::move(answer));
   AnswerWhenSafe(request, std::move(answer));
 }

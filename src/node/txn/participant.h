@@ -60,6 +60,8 @@ class Participant {
     std::optional<PartitionId> primary{};  // it is prepared
     LockRequest asked{};                   // all its locks, by name, until it is prepared
     std::unique_ptr<TriedKeys> tried{};    // by the first of `effects`; may be null
+    bool has_read_tail =
+        false;  // keys with uncommitted changes, and no answer has waited for those
   };
   struct Request {
     TxnMessage message;
@@ -92,7 +94,9 @@ class Participant {
   bool IsFull();
   void ExpireKeysOf(const TxnMessage& request);
   void Run(const TxnMessage& request, const LockSet& locks);
-  void EndRun(const TxnMessage& request, TxnMessage&& answer);
+  // Whether an uncommitted unit may have changed what the request locks.
+  bool MayReadTail(const TxnMessage& request) const;
+  void EndRun(const TxnMessage& request, TxnMessage&& answer, bool awaits_commit);
   // Gives up the transaction's locks and requests in the partition.
   void Unlock(const Name& name);
   void EraseHold(const Name& name);

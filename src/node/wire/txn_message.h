@@ -184,7 +184,7 @@ struct TxnMessage {
   enum class Then : uint8_t {
     kConfirm,  // answers when its log is committed and its lead confirmed
     kRelease,  // the same, and the locks go at once
-    kAnswer,   // answers at once: kPrepare or kDecide will confirm
+    kAnswer,   // answers without a confirmation, which kPrepare or kDecide will give
     kPrepare,  // goes on as for a kPrepare
   };
   Kind kind{};
