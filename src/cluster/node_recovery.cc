@@ -124,6 +124,8 @@ void Node::Obey(const std::vector<RecoveryOrder>& orders) {
     replica->ContinueAlone(term, Replica::Log::kReplaced, turn_.mono(), groups_.output());
     DrainGroups();
   }
+  // The order may have waited through a stall, and its generation have been replaced meanwhile.
+  groups_.SetFenced(groups_.is_fenced(), turn_.mono());
 }
 
 // Retires replicas whose group was recovered without them: they could otherwise elect a leader of

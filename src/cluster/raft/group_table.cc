@@ -183,7 +183,7 @@ void GroupTable::SetFenced(bool is_fenced, MonoUs now) {
   is_fenced_ = is_fenced;
   if (!is_fenced && lowest_generations_.empty()) return;
   for (Replica* replica : by_number_) {
-    if (replica == nullptr || replica->role() != Role::kPrimary || !IsFenced(*replica)) continue;
+    if (replica == nullptr || replica->role() == Role::kFollower || !IsFenced(*replica)) continue;
     replica->BecomeFollower(std::nullopt, now, &output_);
     Flush(replica, now);
   }
