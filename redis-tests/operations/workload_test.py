@@ -131,10 +131,14 @@ class Curve(WorkloadCase):
     def check_one_more_node_is_wanted_only_for_hits(self, *lines):
         port = self.start_cluster(*lines, CACHE, "cluster-copies 2", "cluster-durability none", "cluster-scale-up-after 2",
                                   "cluster-scale-cpu 100", "cluster-scale-memory 100", "cluster-scale-evictions 5")[0]
-        link, application, numbers = self.link(port), self.application(port), itertools.count()
+        link, numbers = self.link(port), itertools.count()
 
         def wanted_after(requests):
-            application.run(requests)
+            try:
+                with contextlib.closing(Application(port)) as application:
+                    application.run(requests)
+            except ConnectionError:  # right only if a starved node has lost a lead with a write in flight
+                self.until(lambda: any(node.figures()["cluster_stats_writes_given_up"] != "0" for node in self.cluster.nodes))
             return max(int(node.figures()["cluster_nodes_wanted"]) for node in self.cluster.nodes)
 
         def read_new_keys():
