@@ -249,7 +249,14 @@ void LeaderState::SendCommitNotices(Output* out) {
 }
 
 LogIndex LeaderState::HintFor(const PeerProgress& peer, MonoUs now) const {
-  return peer.is_witness ? NeededFrom(state_->committed, now) : KnownToAll();
+  if (!peer.is_witness) return KnownToAll();
+  if (!state_->IsWitness()) return NeededFrom(state_->committed, now);
+  // No copy may have the later entries, and then nobody could send a snapshot in their place.
+  LogIndex in_a_copy(0);
+  for (const PeerProgress& other : peers_) {
+    if (!other.is_witness) in_a_copy = std::max(in_a_copy, other.match);
+  }
+  return NeededFrom(std::min(state_->committed, in_a_copy), now);
 }
 
 void LeaderState::SendBeginTo(PeerProgress* peer, LogIndex index, MonoUs now, Output* out) {
