@@ -105,6 +105,9 @@ void Node::Obey(const std::vector<RecoveryOrder>& orders) {
     const Term term = FirstTermOf(order.generation);
     Replica* replica = groups_.Find(group);
     if (replica != nullptr && (replica->term() >= term || replica->Established())) continue;
+    // If it has just stepped down, copies may still answer under its lease. The order is repeated.
+    const bool lacks_leader = replica != nullptr && !replica->primary().has_value();
+    if (lacks_leader && group != kTopologyGroup && replica->PromiseHolds(turn_.mono())) continue;
     if (replica == nullptr || !HasCopy(*replica) || order.drops_copy) {
       DrainGroups();
       replica = groups_.Bear(group, FirstVersionOf(term), turn_.mono());

@@ -83,6 +83,7 @@ class alignas(64) Replica {
   bool HearCoalescedHeartbeat(NodeId node, Incarnation incarnation, Term term, MonoUs now);
   // The replica helps to elect nobody before a lease of this length, granted now, has lapsed.
   void Promise(int64_t lease_us, MonoUs now);
+  bool PromiseHolds(MonoUs now) const;
   // The current leader has sent its commit index outside of a Raft message.
   void HearCommit(LogIndex committed, MonoUs now, Output* out);
   // The connection to a node was reset, or the failure detector says that it is dead or has
@@ -150,7 +151,6 @@ class alignas(64) Replica {
   void OnReply(const RaftMessage& message, MonoUs now, Output* out);
 
   // replica_election.cc
-  bool PromiseHolds(MonoUs now) const;
   void OnPreVoteRequest(const RaftMessage& message, MonoUs now, Output* out);
   void OnVoteRequest(const RaftMessage& message, MonoUs now, Output* out);
   void OnVoteReply(const RaftMessage& message, MonoUs now, Output* out);
