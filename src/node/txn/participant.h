@@ -60,8 +60,8 @@ class Participant {
     std::optional<PartitionId> primary{};  // it is prepared
     LockRequest asked{};                   // all its locks, by name, until it is prepared
     std::unique_ptr<TriedKeys> tried{};    // by the first of `effects`; may be null
-    bool has_read_tail =
-        false;  // keys with uncommitted changes, and no answer has waited for those
+    // It has read keys with uncommitted changes, and no answer has waited for those.
+    bool has_read_tail = false;
   };
   struct Request {
     TxnMessage message;
