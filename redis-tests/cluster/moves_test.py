@@ -149,7 +149,7 @@ class Shares(Filled):
         second.call("CONFIG", "SET", "cluster-weight", 2)
         self.until(lambda: self.slots_of(second) > self.slots_of(small) > 3000, 30)
 
-    def test_a_slow_move_keeps_writes_only_for_the_partitions_that_are_next(self):
+    def write_beside_a_slow_move(self):
         self.configure("cluster-move-rate", "1kb")
         self.write(16)
         self.cluster.add().start()
@@ -157,8 +157,19 @@ class Shares(Filled):
         self.write(16)
         moved = self.total("cluster_stats_bytes_moved")
         self.until(lambda: self.total("cluster_stats_bytes_moved") > moved + 3000)  # figures are newer than the writes
+
+    def test_a_slow_move_keeps_writes_only_for_the_partitions_that_are_next(self):
+        self.write_beside_a_slow_move()
+        for _ in range(2):
+            # On starved cores the new node may be taken for failed, and its partitions then count towards no limit.
+            if not any(sign in node.log() for node in self.cluster.nodes for sign in ("out of reach", "stood still")):
+                break
+            self.doCleanups()
+            self.setUp()
+            self.write_beside_a_slow_move()
         # Three nodes keep the writes of 9 partitions of 64, and not of the 48 that move.
-        self.until(lambda: MB < self.total("cluster_log_memory_bytes") < 12 * MB)
+        self.until(lambda: MB < self.total("cluster_log_memory_bytes") < 12 * MB,
+                   shown=lambda: f"{self.total('cluster_log_memory_bytes')} bytes\n{self.cluster.logs()}")
         self.configure("cluster-move-rate", "0")
         self.cluster.wait_placed()
         self.read()
