@@ -12,10 +12,13 @@ import shutil
 import signal
 import socket
 import sys
+import types
+import unittest.mock
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 import server_in_folder  # noqa: E402
 from cluster_under_test import Client, ReplyError  # noqa: E402
+from disk_faults import SlowDisks  # noqa: E402
 from replicas import await_that  # noqa: E402
 from server_under_test import Server  # noqa: E402
 from tier_keys import fill, info_of, value_of, wrong_keys  # noqa: E402
@@ -81,6 +84,18 @@ class Tier(server_in_folder.FolderTest):
         self.stop()
         self.assert_whole(self.serve("--save", ""))
         self.assertIn("of the disk tier is not needed", self.told())
+
+    def test_reads_do_not_fill_the_memory_while_the_disk_takes_no_writes(self):
+        machine = types.SimpleNamespace(environment={}, folder=self.directory)
+        SlowDisks([machine], self.directory, "/tier/")
+        with unittest.mock.patch.dict(os.environ, machine.environment):
+            link = self.filled("--threads", "2")
+        SlowDisks.set(machine, 20)
+        stall_count = int(info_of(link)["tier_write_stalls"])
+        for first in range(0, len(KEYS) // 2, 50):
+            self.assertEqual(wrong_keys(link, KEYS[first:first + 50], SIZE), [])
+            self.assertLess(int(info_of(link)["used_memory"]), 1.5 * MEMORY)
+        self.assertGreater(int(info_of(link)["tier_write_stalls"]), stall_count)
 
     def test_a_kill_loses_no_write_and_brings_no_key_back_from_the_kept_tier(self):
         link = self.filled("--appendonly", "yes", "--auto-aof-rewrite-percentage", "0", "--save", "")

@@ -77,6 +77,8 @@ class MemoryBudget {
         ledger_ == nullptr ? static_cast<int64_t>(counted_limit_bytes()) : account_.leased_to;
     return counted <= allowed ? 0 : static_cast<size_t>(counted - allowed);
   }
+  // Whether the excess is more than a short stall of the disk tier may cost.
+  bool IsFarExceeded() const { return ExcessBytes() > limit_bytes_ / 32; }
   // To be called when there is an excess: true if a new lease may have ended it. Asking takes a
   // lock that all shards share: one that `may_evict` does not for a small want while there is
   // little to be had.

@@ -229,8 +229,7 @@ void LoadedKeys::UnloadIfPressed() const {
 }
 
 bool IsPressedForMemory(const Services& services) {
-  const MemoryBudget& budget = services.eviction->budget();
-  return budget.ExcessBytes() > budget.limit_bytes() / 32;
+  return services.eviction->budget().IsFarExceeded();
 }
 
 std::string_view NoteUnready(Session& session, Readiness readiness) {

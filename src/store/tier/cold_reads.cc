@@ -201,11 +201,28 @@ void ColdReads::FinishCommand(ColdJob* job) {
   awaited_bytes_ -= job->likely_bytes;
   for (ColdJob::Item& item : job->items) {
     const std::optional<ColdRow> row = RowOf(*job, &item);
-    if (row && item.needs_value) Install(&item, *row);
+    if (row && item.needs_value && Install(&item, *row) != nullptr && awaits_room_) {
+      surplus_.push_back({item.place, item.hash, item.key, sizeof(Surplus) + item.bytes.size()});
+      surplus_bytes_ += surplus_.back().size_bytes;
+    }
     if (row && !item.needs_value) KeepHead(item.name(), row->facts);
     const uint64_t mark = RowMark(item.place.table, item.hash, item.needs_value);
     awaited_.erase(mark);
     fetched_[0][mark] = item.status.ok() ? Need::kNone : Need::kUnreadable;
+  }
+}
+
+// The newest stay: they may have been read ahead of their commands.
+void ColdReads::UnloadSurplus() {
+  const MemoryBudget& budget = eviction_->budget();
+  const size_t kept_bytes =
+      std::min<size_t>(kCrowdBytes, budget.limit_bytes() / 16 / tier_->shared().shard_count());
+  for (; surplus_bytes_ > kept_bytes; surplus_.pop_front()) {
+    const auto& [place, hash, key, size_bytes] = surplus_.front();
+    surplus_bytes_ -= size_bytes;
+    KeyspaceTier* const holder = HolderOf(place.db, place.partition);
+    if (holder != nullptr && !holder->keyspace().locks().IsLocked(hash) && budget.IsFarExceeded())
+      holder->Unload(place.db, {key, hash, place.partition});
   }
 }
 
@@ -223,6 +240,7 @@ uint64_t ColdReads::Finish() {
   constexpr size_t kFetchedMax = 1024;
   constexpr size_t kErasedMax = 4096;
   if (fetched_[0].size() > kFetchedMax) Age();
+  if (!surplus_.empty()) UnloadSurplus();
   for (std::shared_ptr<ColdJob>& job : mailbox_->Take()) {
     switch (job->purpose) {
       case ColdJob::Purpose::kCommand:

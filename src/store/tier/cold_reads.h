@@ -9,6 +9,8 @@
 //
 // A command is held back once for a key. For a moment after the read the key counts as *fetched*, and
 // if it is not in memory then, the command runs all the same and Keyspace::Peek reads it on the spot.
+//
+// While the disk takes no writes, no other key can make room for one that is read. So those leave again.
 
 #include <absl/container/flat_hash_map.h>
 #include <absl/container/flat_hash_set.h>
@@ -16,6 +18,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -95,6 +98,13 @@ class ColdReads {
     std::string key;
     RowFacts facts;
   };
+  // A key that was loaded while the disk took no writes.
+  struct Surplus {
+    ColdPlace place;
+    uint64_t hash;
+    std::string key;
+    size_t size_bytes;
+  };
 
   void Start(std::shared_ptr<ColdJob> job);
   std::shared_ptr<ColdJob> JobOfTable(ColdJob::Purpose purpose, DbIndex db, PartitionId partition);
@@ -113,6 +123,7 @@ class ColdReads {
   // Brings it into memory, and returns its entry; null if it is damaged.
   Entry* Install(ColdJob::Item* item, const ColdRow& row);
   void FinishCommand(ColdJob* job);
+  void UnloadSurplus();
   void FinishExpiry(ColdJob* job);
   void FinishEviction(ColdJob* job);
 
@@ -132,6 +143,8 @@ class ColdReads {
   uint64_t void_before_ = 0;  // jobs that began at a lower count bring nothing
   uint64_t awaited_bytes_ = 0;
   std::multiset<uint64_t> began_;  // ColdJob::began of those jobs
+  std::deque<Surplus> surplus_;    // the oldest first
+  size_t surplus_bytes_ = 0;
 
   uint64_t waiters_ = 0;
   absl::flat_hash_set<uint64_t> expiring_tables_;

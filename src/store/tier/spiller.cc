@@ -60,7 +60,8 @@ Spiller::Freed Spiller::SpillOneOf(PoolId pool, int64_t kept_bytes) {
   const int64_t own_bytes = pools.all()[pool].own.bytes;
   const int64_t copy_bytes = is_alike ? twin->pools().all()[pool].own.bytes : 0;
   if (own_bytes + copy_bytes <= kept_bytes || tier_->reads().awaits_room()) return Freed::kNone;
-  const Freed freed = (copy_bytes > own_bytes ? twin->tier()->spiller() : *this).SpillOwn(pool);
+  Spiller& larger = is_alike && copy_bytes > own_bytes ? twin->tier()->spiller() : *this;
+  const Freed freed = larger.SpillOwn(pool);
   if (freed == Freed::kStalled) tier_->reads().AwaitRoom();
   return freed;
 }
@@ -126,9 +127,8 @@ bool Spiller::IsCrowdedOut() const {
 // A short stall costs memory, not time.
 bool Spiller::HoldsWriters() const {
   const ColdReads& reads = tier_->reads();
-  const MemoryBudget& budget = eviction_->budget();
   const bool will_have_room = reads.awaits_room() || (reads.evicts() && IsCrowdedOut());
-  if (will_have_room && budget.ExcessBytes() > budget.limit_bytes() / 32) return true;
+  if (will_have_room && eviction_->budget().IsFarExceeded()) return true;
   const Tier& shared = tier_->shared();
   return reads.evicts() && shared.excess_bytes() > shared.limit_bytes() / 64;
 }
