@@ -151,7 +151,8 @@ class Tier(LinkedCase):
         link.call("HSET", "key:hash", "field", "v" * 100)
         link.call("PEXPIRE", "key:hash", 5000)
         fill(link, KEYS, SIZE)
-        self.until(lambda: link.call("DBSIZE") == len(KEYS))
+        # DBSIZE alone could count the hash in place of a key that is still on its way to an owner.
+        self.until(lambda: link.call("DBSIZE") == len(KEYS) and b"key:hash" not in scanned(link))
         self.assertEqual(sorted(scanned(link)), sorted(b"key:%d" % number for number in KEYS))
         self.assertEqual(link.call("OBJECT", "TIER", "key:1"), b"disk")
         for node in self.nodes:
