@@ -4,6 +4,7 @@
 moves_test.py --server PATH [unittest's arguments]
 """
 import os
+import re
 import signal
 import sys
 import unittest
@@ -149,24 +150,20 @@ class Shares(Filled):
         second.call("CONFIG", "SET", "cluster-weight", 2)
         self.until(lambda: self.slots_of(second) > self.slots_of(small) > 3000, 30)
 
-    def write_beside_a_slow_move(self):
+    def test_a_slow_move_keeps_writes_only_for_the_partitions_that_are_next(self):
         self.configure("cluster-move-rate", "1kb")
         self.write(16)
-        self.cluster.add().start()
-        self.until(lambda: all(int(node.figures()["cluster_stats_bytes_moved"]) > 0 for node in self.cluster.nodes[:3]), 30)
+        old, new = self.cluster.nodes[:], self.cluster.add()
+        new.start()
+        self.until(lambda: all(int(node.figures()["cluster_stats_bytes_moved"]) > 0 for node in old), 30)
+        new.process.send_signal(signal.SIGSTOP)
+        self.until(lambda: all(re.search(rb"[ ,]fail[ ,]", node.call("CLUSTER", "NODES")) for node in old), 30)
+        self.write(1)
+        new.process.send_signal(signal.SIGCONT)
+        self.until(lambda: not any(b"fail" in node.call("CLUSTER", "NODES") for node in old), 30)
         self.write(16)
         moved = self.total("cluster_stats_bytes_moved")
-        self.until(lambda: self.total("cluster_stats_bytes_moved") > moved + 3000)  # figures are newer than the writes
-
-    def test_a_slow_move_keeps_writes_only_for_the_partitions_that_are_next(self):
-        self.write_beside_a_slow_move()
-        for _ in range(2):
-            # On starved cores the new node may be taken for failed, and its partitions then count towards no limit.
-            if not any(sign in node.log() for node in self.cluster.nodes for sign in ("out of reach", "stood still")):
-                break
-            self.doCleanups()
-            self.setUp()
-            self.write_beside_a_slow_move()
+        self.until(lambda: self.total("cluster_stats_bytes_moved") > moved + 3000, 30)  # figures are newer than the writes
         # Three nodes keep the writes of 9 partitions of 64, and not of the 48 that move.
         self.until(lambda: MB < self.total("cluster_log_memory_bytes") < 12 * MB,
                    shown=lambda: f"{self.total('cluster_log_memory_bytes')} bytes\n{self.cluster.logs()}")

@@ -33,8 +33,9 @@ void GroupLeader::CountLearners() {
   learners_.clear();
   for (const auto& [group, awaited] : restless_) {
     const Replica* const replica = awaited.has_value() ? nullptr : groups_->Find(group);
-    if (replica == nullptr || replica->role() != Role::kPrimary || !Teaches(*replica)) continue;
-    ++taught_;
+    if (replica == nullptr || replica->role() != Role::kPrimary) continue;
+    taught_ += Teaches(*replica) ? 1 : 0;
+    // Also those on a failed node: it may be back in a moment, and then needs all their logs.
     for (const Member& learner : replica->membership().learners)
       learners_[learner.node] += IsCatchingUp(*replica, learner) ? 1 : 0;
   }
@@ -100,6 +101,9 @@ bool GroupLeader::LeadToPlacement(Replica* replica, bool leaving, MonoUs now) {
     wanted.push_back(
         {.node = id, .incarnation = view_->topology().Find(id)->incarnation, .is_reader = true});
   }
+  // A failed node may have no room for long, and must not keep another newcomer waiting.
+  std::stable_partition(wanted.begin(), wanted.end(),
+                        [this](auto& owner) { return view_->IsAlive(owner.node); });
   if (Approach(replica, wanted, now)) return true;
   const auto transfer_target =
       better.has_value() ? replica->membership().OnNode(*better) : std::nullopt;

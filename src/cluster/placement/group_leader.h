@@ -78,8 +78,8 @@ class GroupLeader {
   std::map<GroupId, std::optional<NodeId>> restless_;
   std::vector<GroupId> noticed_;
   std::map<GroupId, NodeId> former_leaders_;  // who led each group before this node last did
-  int64_t taught_ = 0;                        // groups led here that have learners
-  std::map<NodeId, int64_t> learners_;        // their learners, counted by node
+  int64_t taught_ = 0;                        // groups led here with learners on live nodes
+  std::map<NodeId, int64_t> learners_;        // of all groups led here, counted by node
   Epoch epoch_;
   MonoUs epoch_since_{INT64_MIN / 2};
   int64_t learners_max_ = kTaughtMax;
