@@ -34,6 +34,7 @@ FORMER_TIER = os.path.join(HERE, "former_tier")
 FORMER_OPEN_UNIT = os.path.join(HERE, "former_open_unit")
 FORMER_KEY_TAGS = os.path.join(HERE, "former_key_tags")
 KEY_TAGS = "cluster-key-tag s l*"
+TIER = ["maxmemory 100mb", "maxdisk 1gb", "tier-debug-spill all"]
 AVAILABLE_WRITES = ("SET cart:s text EXAT 4000000000", "INCRBY cart:n 7", "HSET cart:h a 1 b 2", "HDEL cart:h a", "SADD cart:m x y",
                     "PEXPIREAT cart:m 4000000000000", "ZADD cart:z 1.5 one")
 AVAILABLE_READS = ("GET cart:s", "EXPIRETIME cart:s", "GET cart:n", "HGETALL cart:h", "SMEMBERS cart:m", "PEXPIRETIME cart:m",
@@ -97,8 +98,8 @@ def fill(link):
             pass  # keys in several slots
 
 
-def write(binary, folder, has_tier):
-    cluster = cluster_of_one(binary, *(["maxmemory 100mb", "maxdisk 1gb", "tier-debug-spill all"] if has_tier else []))
+def write(binary, folder, lines):
+    cluster, has_tier = cluster_of_one(binary, *lines), lines == TIER
     node = cluster.nodes[0]
     try:
         cluster.start()
@@ -118,18 +119,6 @@ def write(binary, folder, has_tier):
         if not has_tier:  # else its rows would be overwritten
             fill(link)  # behind the base
         keep(node, data_of(link), folder)
-    finally:
-        cluster.stop()
-
-
-def write_key_tags(binary, folder):
-    cluster = cluster_of_one(binary, KEY_TAGS)
-    try:
-        cluster.start()
-        cluster.wait_ok()
-        link = Link(cluster.nodes[0].port)
-        fill(link)
-        keep(cluster.nodes[0], data_of(link), folder)
     finally:
         cluster.stop()
 
@@ -218,12 +207,12 @@ def main():
         write_open_unit(binary, os.path.join(FORMER_OPEN_UNIT, options.write))
         return
     if options.write and options.key_tags:
-        write_key_tags(binary, os.path.join(FORMER_KEY_TAGS, options.write))
+        write(binary, os.path.join(FORMER_KEY_TAGS, options.write), [KEY_TAGS])
         return
     if options.write:
         folder = os.path.join(FORMER_AVAILABLE if options.available else FORMER_TIER if options.tier else FORMER, options.write)
         os.makedirs(folder)
-        write_available(binary, folder) if options.available else write(binary, folder, options.tier)
+        write_available(binary, folder) if options.available else write(binary, folder, TIER if options.tier else [])
         return
     parents = (FORMER, FORMER_AVAILABLE, FORMER_TIER, FORMER_OPEN_UNIT, FORMER_KEY_TAGS)
     folders = [os.path.join(parent, name) for parent in parents for name in sorted(os.listdir(parent))]

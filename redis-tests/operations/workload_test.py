@@ -133,12 +133,16 @@ class Curve(WorkloadCase):
                                   "cluster-scale-cpu 100", "cluster-scale-memory 100", "cluster-scale-evictions 5")[0]
         link, numbers = self.link(port), itertools.count()
 
+        def given_up():
+            return sum(int(node.figures()["cluster_stats_writes_given_up"]) for node in self.cluster.nodes)
+
         def wanted_after(requests):
+            before = given_up()
             try:
                 with contextlib.closing(Application(port)) as application:
                     application.run(requests)
             except ConnectionError:  # right only if a starved node has lost a lead with a write in flight
-                self.until(lambda: any(node.figures()["cluster_stats_writes_given_up"] != "0" for node in self.cluster.nodes))
+                self.until(lambda: given_up() > before)
             return max(int(node.figures()["cluster_nodes_wanted"]) for node in self.cluster.nodes)
 
         def read_new_keys():
