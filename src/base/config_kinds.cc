@@ -28,15 +28,6 @@ std::string OctalText(int64_t value) {
   return Format("%" PRIo64, static_cast<uint64_t>(value));
 }
 
-std::string JoinWords(ConfigWords words) {
-  std::string joined;
-  for (const std::string& word : words) {
-    if (!joined.empty()) joined += ' ';
-    joined += word;
-  }
-  return joined;
-}
-
 Status NotAChoice(std::span<const ConfigChoice> choices) {
   std::string message = "argument(s) must be one of the following: ";
   for (size_t i = 0; i < choices.size(); ++i) {

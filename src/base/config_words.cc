@@ -48,6 +48,15 @@ std::optional<std::vector<std::string>> SplitConfigLine(std::string_view line) {
   }
 }
 
+std::string JoinWords(std::span<const std::string> words) {
+  std::string joined;
+  for (const std::string& word : words) {
+    if (!joined.empty()) joined += ' ';
+    joined += word;
+  }
+  return joined;
+}
+
 std::string QuoteConfigWord(std::string_view word) {
   static constexpr char kHex[] = "0123456789abcdef";
   std::string quoted = "\"";

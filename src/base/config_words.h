@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,6 +16,9 @@ std::vector<std::string_view> SplitConfigLines(std::string_view text);
 
 // The words of a line; nothing when its quotes do not balance.
 std::optional<std::vector<std::string>> SplitConfigLine(std::string_view line);
+
+// With a blank between them, and without quotes.
+std::string JoinWords(std::span<const std::string> words);
 
 // "…" such that SplitConfigLine reads the same bytes back.
 std::string QuoteConfigWord(std::string_view word);

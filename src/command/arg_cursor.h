@@ -18,6 +18,12 @@ namespace torc {
 
 using Argv = std::span<const std::string_view>;
 
+inline size_t ArgumentBytes(Argv argv) {
+  size_t bytes = 0;
+  for (const std::string_view arg : argv) bytes += arg.size();
+  return bytes;
+}
+
 class ArgCursor {
  public:
   // `at` is the first argument behind the command's name.

@@ -32,9 +32,7 @@ void ReplyUnknown(ReplyWriter& reply, Argv argv) {
 // Of a large command's arguments a second copy matters to the memory limit.
 bool IsSmall(Argv argv) {
   constexpr size_t kSmallBytes = size_t{32} << 10;
-  size_t bytes = 0;
-  for (const std::string_view arg : argv) bytes += arg.size();
-  return bytes <= kSmallBytes;
+  return ArgumentBytes(argv) <= kSmallBytes;
 }
 
 // Words that a web browser sends, made to by a page that wants to reach this server through it.

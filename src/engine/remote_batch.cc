@@ -10,9 +10,7 @@ static_assert(alignof(std::string_view) <= alignof(RemoteBatch::Request));
 
 // Wherever the arguments lie, and however large they are.
 [[gnu::noinline]] RemoteBatch::Request& RemoteBatch::AddSlowly(Argv argv) {
-  size_t text_bytes = 0;
-  for (const std::string_view arg : argv) text_bytes += arg.size();
-  const size_t size_bytes = SizeBytes(argv.size(), text_bytes);
+  const size_t size_bytes = SizeBytes(argv.size(), ArgumentBytes(argv));
   if (size_bytes > bytes_.free_bytes()) Grow(size_bytes);
   char* const at = bytes_.Reserve(size_bytes);
   auto* const views = reinterpret_cast<std::string_view*>(at + sizeof(Request));

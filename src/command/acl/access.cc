@@ -11,12 +11,6 @@
 namespace torc {
 namespace {
 
-size_t Bytes(Argv argv) {
-  size_t total = 0;
-  for (const std::string_view arg : argv) total += arg.size();
-  return total;
-}
-
 void Note(const Services& services, const Session& session, AclLogEntry entry,
           size_t argument_bytes) {
   if (services.process->access == nullptr) return;
@@ -105,7 +99,7 @@ void NoteRefusal(const Services& services, const Session& session, const AclVerd
         .context = context,
         .object = std::move(object),
         .user = session.user == nullptr ? std::string() : session.user->name()},
-       Bytes(argv));
+       ArgumentBytes(argv));
 }
 
 }  // namespace torc

@@ -30,8 +30,7 @@ bool MakeRoomInOwnPool(const Services& services, DbIndex db, const Command& comm
   constexpr size_t kBesideArgumentsBytes = 64;
   const KeyspacePools& pools = services.eviction->keyspace().pools();
   if (!pools.active() || !command.has_one_key) return false;
-  size_t bytes = kBesideArgumentsBytes;
-  for (const std::string_view arg : argv) bytes += arg.size();
+  const size_t bytes = kBesideArgumentsBytes + ArgumentBytes(argv);
   return services.eviction->MakeRoomIn(pools.IdOf(db, argv[FirstKeyPosition(command, argv.size())]),
                                        bytes);
 }

@@ -10,12 +10,6 @@
 namespace torc {
 namespace {
 
-size_t ArgumentBytes(Argv argv) {
-  size_t total = 0;
-  for (const std::string_view arg : argv) total += arg.size();
-  return total;
-}
-
 std::string Line(const CommandContext& context, const Session& session,
                  const Transport& transport) {
   const bool running = session.id == context.session.id;

@@ -17,12 +17,6 @@ constexpr size_t kOverlappingKeysMax = 4096;
 // Of a write's arguments. A larger one fills the links by itself.
 constexpr size_t kOverlappingBytesMax = size_t{64} << 10;
 
-bool IsSmall(Argv argv) {
-  size_t bytes = 0;
-  for (const std::string_view arg : argv) bytes += arg.size();
-  return bytes <= kOverlappingBytesMax;
-}
-
 }  // namespace
 
 bool NodeForwarder::MayOverlap(const Connection& connection, const Command& command,
@@ -38,7 +32,8 @@ bool NodeForwarder::MayOverlap(const Connection& connection, const Command& comm
     return false;
   const Services& services = parts_.shard->services();
   const cluster::ShardAvailable& available = parts_.groups->router().available();
-  return command.Has(kWrite) && IsSplitByKey(command) && IsSmall(argv) && session.standalone &&
+  return command.Has(kWrite) && IsSplitByKey(command) &&
+         ArgumentBytes(argv) <= kOverlappingBytesMax && session.standalone &&
          session.transaction == nullptr && session.reply_mode == ReplyMode::kOn &&
          session.tracking == nullptr && session.subscriptions == nullptr &&
          services.process->pause.mode == PauseMode::kNone && !services.process->gate.writes_wait &&

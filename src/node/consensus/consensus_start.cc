@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/config_words.h"
 #include "base/hash.h"
 #include "base/log.h"
 #include "bus/exposure.h"
@@ -75,15 +76,10 @@ NodeSettings Consensus::Settings() const {
     settings.section["cluster-databases"] = std::to_string(options.databases);
   }
   if (IsDiskless(options)) settings.section["cluster-durability"] = "none";
-  for (const std::string& prefix : options.available_prefixes) {
-    if (prefix.empty()) continue;
-    std::string& all = settings.section["cluster-available-prefix"];
-    all += (all.empty() ? "" : " ") + prefix;
-  }
-  for (const std::string& node : options.nodes) {
-    settings.section["cluster-nodes"] +=
-        (settings.section["cluster-nodes"].empty() ? "" : " ") + node;
-  }
+  std::vector<std::string> prefixes = options.available_prefixes;
+  std::erase(prefixes, "");
+  if (!prefixes.empty()) settings.section["cluster-available-prefix"] = JoinWords(prefixes);
+  if (!options.nodes.empty()) settings.section["cluster-nodes"] = JoinWords(options.nodes);
   settings.initial = addresses_.listed();
   settings.address = addresses_.OwnAddress();
   settings.zone = options.live.zone;

@@ -182,10 +182,7 @@ TxnRequest::Item TxnCoordinator::ItemOf(const Command& command, Argv argv, DbInd
 
 // What surely has to reach the leaders. Too much is refused before it is copied for each step.
 size_t TxnCoordinator::TravellingBytes(const Command& command, Argv argv) const {
-  if (table_.Of(command, argv).way != Way::kKeys) return 0;
-  size_t bytes = 0;
-  for (const std::string_view arg : argv) bytes += arg.size();
-  return bytes;
+  return table_.Of(command, argv).way == Way::kKeys ? ArgumentBytes(argv) : 0;
 }
 
 void TxnCoordinator::AddQueue(Session& client, TxnRequest* request) const {

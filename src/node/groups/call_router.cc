@@ -28,12 +28,6 @@ constexpr int64_t kTextSpreadsUs = 500'000;
 constexpr std::string_view kBehindRefused =
     "TRYAGAIN a command before this one belongs to another node";
 
-size_t BytesOf(Argv argv) {
-  size_t bytes = 0;
-  for (const std::string_view arg : argv) bytes += arg.size();
-  return bytes;
-}
-
 // Whether the call may add data now, rather than at a later EXEC.
 bool MayGrow(const Session& session, const Command& command) {
   if (session.transaction != nullptr) {
@@ -159,7 +153,7 @@ Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, c
                                                                            const Command& command,
                                                                            Argv argv) {
   const size_t bytes =
-      session.transaction != nullptr ? session.transaction->allocated_bytes() : BytesOf(argv);
+      session.transaction != nullptr ? session.transaction->allocated_bytes() : ArgumentBytes(argv);
   const size_t limit_bytes = state_->parts.shard->eviction().budget().limit_bytes();
   const bool never_fits = limit_bytes != 0 && bytes > limit_bytes;
   if (never_fits && command.Has(kDenyOom)) return Route::Refused(errors::kOom);

@@ -7,6 +7,7 @@
 #include <initializer_list>
 #include <limits>
 
+#include "base/config_words.h"
 #include "base/key_slot.h"
 #include "base/text.h"
 #include "cluster/placement/placement.h"
@@ -184,11 +185,7 @@ void DeclareMasterNames(ConfigRegistry& config, std::vector<std::string>* names)
     }
     return Status::Ok();
   };
-  const auto get = [=] {
-    std::string text;
-    for (const std::string& name : *names) text += (text.empty() ? "" : " ") + name;
-    return text;
-  };
+  const auto get = [=] { return JoinWords(*names); };
   config.Custom({.name = "sentinel-master-names"}, {.set = set, .get = get});
 }
 
@@ -322,9 +319,7 @@ void NormalizeClusterOptions(ClusterOptions* options) {
 }
 
 std::string KeyTagsOf(const ClusterOptions& options) {
-  std::string line;
-  for (const std::string& pattern : options.key_tags) line += (line.empty() ? "" : " ") + pattern;
-  return line;
+  return JoinWords(options.key_tags);
 }
 
 uint8_t LeadPriorityOf(const LiveOptions& options) {

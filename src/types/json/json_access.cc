@@ -73,8 +73,7 @@ std::string WrongJsonKindError(JsonKind expected, JsonKind found) {
 }
 
 uint64_t WorkOfJsonPath(Argv argv, uint64_t element_count) {
-  uint64_t bytes = 0;
-  for (const std::string_view argument : argv) bytes += argument.size();
+  const uint64_t bytes = ArgumentBytes(argv);
   JsonPlainPath path;
   bool is_quick = argv.size() > 2 && path.Read(argv[2]) && !path.steps().empty();
   // Its options look like paths, and more paths may follow.
