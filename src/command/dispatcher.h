@@ -97,6 +97,9 @@ class Dispatcher final : public NewKeyListener {
   // Serves those who wait for keys that became ready beside commands: what expired or was evicted.
   // With the process to itself.
   void ServeGone();
+  // A pause, a slow disk or an index may hold the command back.
+  WaitCause CauseToWait(const Session& session, const Command& command, Argv argv,
+                        UnixMs now) const;
 
  private:
   // --- dispatcher_admission.cc: finds the (sub)command or replies why it cannot run; null then.
@@ -136,8 +139,6 @@ class Dispatcher final : public NewKeyListener {
   bool PermitAgain(Session& session, const Command& command, Argv argv);
   // Answers why a command does not run, and what follows from that for an open transaction.
   void Refuse(Session& session, const Command* command, ReplyWriter& reply, std::string_view error);
-  WaitCause CauseToWait(const Session& session, const Command& command, Argv argv,
-                        UnixMs now) const;
   bool MayServe(const Session& waiting) const;
   void MakeUnservedReady();
   void Run(CommandContext& context, const KeyRef& hint);

@@ -298,7 +298,6 @@ Outcome Dispatcher::Coordinate(Session& session, const Command& command, Argv ar
   return Outcome::kBlocked;
 }
 
-// A pause, a slow disk or an index may hold the command back.
 WaitCause Dispatcher::CauseToWait(const Session& session, const Command& command, Argv argv,
                                   UnixMs now) const {
   using enum WaitCause;

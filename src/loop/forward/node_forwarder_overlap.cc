@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <vector>
 
 #include "command/key_extraction.h"
 #include "loop/forward/node_forwarder.h"
@@ -36,7 +37,8 @@ bool NodeForwarder::MayOverlap(const Connection& connection, const Command& comm
          ArgumentBytes(argv) <= kOverlappingBytesMax && session.standalone &&
          session.transaction == nullptr && session.reply_mode == ReplyMode::kOn &&
          session.tracking == nullptr && session.subscriptions == nullptr &&
-         services.process->pause.mode == PauseMode::kNone && !services.process->gate.writes_wait &&
+         services.dispatcher->CauseToWait(session, command, argv, parts_.shard->now()) ==
+             WaitCause::kNone &&
          (!available.in_use() || available.AreAllStrong(session.db, command, argv));
 }
 
@@ -44,14 +46,15 @@ bool NodeForwarder::Overlaps(Connection& connection, const Command& command, Arg
   if (!MayOverlap(connection, command, argv)) return false;
   const auto keys = KeysOf(command, argv);
   if (!keys.has_value()) return false;
-  const auto hash_of = [&](const KeyArgument& key) {
-    return parts_.shard->keyspace().HashOf(argv[key.position]);
-  };
+  std::vector<uint64_t> hashes;
+  hashes.reserve(keys->size());
+  for (const KeyArgument& key : *keys)
+    hashes.push_back(parts_.shard->keyspace().HashOf(argv[key.position]));
   std::unique_ptr<OverlappingWrites>& all = connection.forwarded.overlapping;
   if (all == nullptr) all = std::make_unique<OverlappingWrites>();
-  if (std::ranges::any_of(*keys, [&](auto& key) { return all->keys.contains(hash_of(key)); }))
+  if (std::ranges::any_of(hashes, [&](uint64_t hash) { return all->keys.contains(hash); }))
     return false;
-  for (const KeyArgument& key : *keys) all->keys.insert(hash_of(key));
+  all->keys.insert(hashes.begin(), hashes.end());
   Session& session = connection.session();
   const uint32_t slot = session.replies.OpenSlot(parts_.remote->spare_slots());
   const uint64_t number = parts_.groups->transactions().coordinator().BeginAside(

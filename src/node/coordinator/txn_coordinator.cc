@@ -238,8 +238,7 @@ void TxnCoordinator::AddWatches(Session& client, uint64_t number, TxnRequest* re
   args.erase(std::remove_if(args.begin() + 1, args.end(), is_known), args.end());
 }
 
-void TxnCoordinator::Begin(Session& client, const Command& command, Argv argv) {
-  const uint64_t number = last_number_ += kAttemptNumbers;
+TxnRequest TxnCoordinator::RequestOf(Session& client, const Command& command, Argv argv) const {
   TxnRequest request;
   request.command = &command;
   if (command.Has(kRunsQueue)) {
@@ -248,6 +247,12 @@ void TxnCoordinator::Begin(Session& client, const Command& command, Argv argv) {
     request.items.push_back(ItemOf(command, argv, client.db));
     request.is_too_large = TravellingBytes(command, argv) > kTxnBytesMax;
   }
+  return request;
+}
+
+void TxnCoordinator::Begin(Session& client, const Command& command, Argv argv) {
+  const uint64_t number = last_number_ += kAttemptNumbers;
+  TxnRequest request = RequestOf(client, command, argv);
   if (MayTryInSlot(client, command, argv)) trials_.NoteCoordinated(argv[1]);
   if (command.full_name == "watch") AddWatches(client, number, &request);
   client.cluster->coordinated = number;
@@ -257,9 +262,7 @@ void TxnCoordinator::Begin(Session& client, const Command& command, Argv argv) {
 uint64_t TxnCoordinator::BeginAside(Session& client, const Command& command, Argv argv,
                                     TxnRequest::OnReply on_reply) {
   const uint64_t number = last_number_ += kAttemptNumbers;
-  TxnRequest request;
-  request.command = &command;
-  request.items.push_back(ItemOf(command, argv, client.db));
+  TxnRequest request = RequestOf(client, command, argv);
   request.on_reply = std::move(on_reply);
   Add(number, client, std::move(request));
   return number;

@@ -64,6 +64,7 @@ class TxnCoordinator {
   std::optional<Route> RouteOfQueue(const Session& client) const;
   TxnRequest::Item ItemOf(const Command& command, Argv argv, DbIndex db) const;
   size_t TravellingBytes(const Command& command, Argv argv) const;
+  TxnRequest RequestOf(Session& client, const Command& command, Argv argv) const;
   void AddQueue(Session& client, TxnRequest* request) const;
   void AddWatches(Session& client, uint64_t number, TxnRequest* request);
   void Add(uint64_t number, Session& client, TxnRequest request);
