@@ -204,17 +204,24 @@ const Entry* KeySampler::RandomKeyInMemory(DbIndex db, UnixMs now) {
   return nullptr;
 }
 
+// All samples are drawn in one walk over the partitions, of which a node has a thousand.
 int64_t KeySampler::AverageTtlMs(DbIndex db, UnixMs now) {
-  constexpr int kSamples = 32;
   const Database* database = keyspace_->Get(db);
-  if (database == nullptr || database->expiry_count == 0) return 0;
+  if (database == nullptr || database->expiry_count == 0 || database->key_count == 0) return 0;
+  std::array<uint64_t, 32> places;
+  for (uint64_t& place : places) place = keyspace_->rng_.Below(database->key_count);
+  std::ranges::sort(places);
   __extension__ __int128 sum_ms = 0;
   int64_t count = 0;
-  for (int i = 0; i < kSamples; ++i) {
-    const Entry* entry = RandomKeyInMemory(db, now);
-    if (entry == nullptr || !entry->has_expiry()) continue;
-    sum_ms += entry->expiry_ms() - now.value();
-    ++count;
+  size_t next = 0;
+  uint64_t passed = 0;  // keys
+  for (const EntryTable& table : database->tables) {
+    for (passed += table.size(); next < places.size() && places[next] < passed; ++next) {
+      const Entry* const entry = table.Sample(keyspace_->rng_);
+      if (!entry->has_expiry() || entry->ExpiredAt(now)) continue;
+      sum_ms += entry->expiry_ms() - now.value();
+      ++count;
+    }
   }
   return count == 0 ? 0 : static_cast<int64_t>(sum_ms / count);
 }
