@@ -26,6 +26,11 @@ std::string ReceiptName(uint64_t sender, uint32_t index) {
 
 }  // namespace
 
+Receipts::Accounts& Receipts::AccountsOf(PartitionId partition) {
+  accounts_.resize(state_->groups.size());
+  return accounts_[partition.value()];
+}
+
 void Receipts::Lead(PartitionId partition) {
   if (IsPlanted(DriverBug::kReceiptsNotRestored)) return;
   for (const std::string& name : store_.NamesOf(partition, kReceiptNameBytes)) {
@@ -33,7 +38,9 @@ void Receipts::Lead(PartitionId partition) {
     TORC_CHECK(value.size() >= kReceiptHeadBytes, "a receipt that is committed can be read");
     ByteReader key(name);
     ByteReader head(value);
-    Account& account = senders_[key.U64()].accounts[partition];
+    const uint64_t sender = key.U64();
+    oldest_.try_emplace(sender, 1);
+    Account& account = AccountsOf(partition)[sender];
     const Record record{key.U32(), static_cast<uint32_t>(value.size() + kReceiptOverheadBytes)};
     account.round = std::max(account.round, head.U32());
     account.next_index = std::max(account.next_index, record.index + 1);
@@ -43,16 +50,16 @@ void Receipts::Lead(PartitionId partition) {
 }
 
 void Receipts::Follow(PartitionId partition) {
-  for (auto& [id, sender] : senders_) sender.accounts.erase(partition);
+  if (!accounts_.empty()) AccountsOf(partition).clear();
 }
 
 Receipts::Place Receipts::Open(PartitionId partition, const Stamp& stamp) {
-  Sender& sender = senders_[stamp.sender];
-  sender.oldest = std::max(sender.oldest, stamp.oldest);
-  Account& account = sender.accounts[partition];
+  uint64_t& oldest = oldest_[stamp.sender];
+  oldest = std::max(oldest, stamp.oldest);
+  Account& account = AccountsOf(partition)[stamp.sender];
   account.idle_looks = 0;
-  account.unlogged.erase(account.unlogged.begin(), account.unlogged.lower_bound(sender.oldest));
-  return {partition, stamp.sender, sender.oldest, &account};
+  account.unlogged.erase(account.unlogged.begin(), account.unlogged.lower_bound(oldest));
+  return {partition, stamp.sender, oldest, &account};
 }
 
 Receipts::Recalled Receipts::Recall(PartitionId partition, const Stamp& stamp, EffectFeed* feed) {
@@ -86,14 +93,14 @@ void Receipts::Keep(PartitionId partition, const Stamp& stamp, std::string_view 
 void Receipts::Write(const Place& place, uint64_t number, std::string_view reply,
                      EffectFeed* feed) {
   Account& account = *place.account;
-  auto found = account.records.find(number);
-  if (found == account.records.end() && !account.records.empty() &&
-      account.records.begin()->first < place.oldest) {
-    auto node = account.records.extract(account.records.begin());
-    node.key() = number;
-    found = account.records.insert(std::move(node)).position;
-  } else if (found == account.records.end()) {
-    found = account.records.emplace(number, Record{account.next_index++}).first;
+  auto [found, is_new] = account.records.try_emplace(number);
+  if (const auto first = account.records.begin();
+      is_new && first != found && first->first < place.oldest) {
+    found->second = first->second;
+    account.records.erase(first);
+    found = account.records.find(number);
+  } else if (is_new) {
+    found->second.index = account.next_index++;
   }
   value_.clear();
   ByteWriter writer(&value_);
@@ -113,10 +120,11 @@ void Receipts::Tidy(const Place& place, bool is_expired) {
   if (!is_expired && account.size_bytes <= kAccountSpareBytes) return;
   const auto end = is_expired ? account.records.end() : account.records.lower_bound(place.oldest);
   Words names;
-  for (auto next = account.records.begin(); next != end; next = account.records.erase(next)) {
+  for (auto next = account.records.begin(); next != end; ++next) {
     names.push_back(ReceiptName(place.sender, next->second.index));
     account.size_bytes -= next->second.size_bytes;
   }
+  account.records.erase(account.records.begin(), end);
   if (names.empty()) return;
   EffectFeed& feed = state_->parts.shard->feed();
   feed.BeginUnit();
@@ -128,17 +136,22 @@ void Receipts::Tidy(const Place& place, bool is_expired) {
 void Receipts::Look(MonoUs now) {
   if (now < due()) return;
   look_at_ = now + kReceiptLookUs;
-  for (auto& [id, sender] : senders_) {
-    for (auto next = sender.accounts.begin(); next != sender.accounts.end();) {
-      auto& [partition, account] = *next;
+  absl::flat_hash_map<uint64_t, uint64_t> still_known;
+  for (size_t i = 0; i < accounts_.size(); ++i) {
+    const PartitionId partition(static_cast<uint16_t>(i));
+    for (auto next = accounts_[i].begin(); next != accounts_[i].end();) {
+      auto& [sender, account] = *next;
+      const uint64_t oldest = oldest_[sender];
       const bool is_expired = ++account.idle_looks > kReceiptKeptUs / kReceiptLookUs;
       // A unit in the middle of a hand-over would end the term.
       const bool may_write = !state_->paused.Has(partition);
-      if (may_write) Tidy({partition, id, sender.oldest, &account}, is_expired);
-      next = may_write && is_expired ? sender.accounts.erase(next) : std::next(next);
+      if (may_write) Tidy({partition, sender, oldest, &account}, is_expired);
+      const bool stays = !may_write || !is_expired;
+      if (stays) still_known[sender] = oldest;
+      next = stays ? std::next(next) : accounts_[i].erase(next);
     }
   }
-  absl::erase_if(senders_, [](const auto& item) { return item.second.accounts.empty(); });
+  oldest_ = std::move(still_known);
   std::string().swap(value_);
 }
 

@@ -5,11 +5,12 @@
 // has both or neither. These are the client sessions of Raft, with a forwarder's lane as the client.
 
 #include <absl/container/btree_map.h>
+#include <absl/container/flat_hash_map.h>
 
 #include <cstdint>
-#include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "command/cluster/stamp.h"
 #include "node/txn/txn_store.h"
@@ -46,7 +47,7 @@ class Receipts {
 
   // Deletes the records that nobody will ask for.
   void Look(MonoUs now);
-  MonoUs due() const { return senders_.empty() ? MonoUs(INT64_MAX) : look_at_; }
+  MonoUs due() const { return oldest_.empty() ? MonoUs(INT64_MAX) : look_at_; }
 
  private:
   struct Record {
@@ -59,15 +60,12 @@ class Receipts {
     uint32_t next_index = 0;
     size_t size_bytes = 0;
     int idle_looks = 0;
-    std::map<uint64_t, Record> records;  // by number; 0 has only the round
+    absl::btree_map<uint64_t, Record> records;  // by number; 0 has only the round
     // Replies of writes without effects. They are logged only if one with effects follows, behind which
     // they could not be had again.
-    std::map<uint64_t, std::string> unlogged;
+    absl::btree_map<uint64_t, std::string> unlogged;
   };
-  struct Sender {
-    uint64_t oldest = 1;
-    absl::btree_map<PartitionId, Account> accounts;
-  };
+  using Accounts = absl::btree_map<uint64_t, Account>;  // by sender
   struct Place {
     PartitionId partition;
     uint64_t sender;
@@ -75,6 +73,7 @@ class Receipts {
     Account* account;
   };
 
+  Accounts& AccountsOf(PartitionId partition);
   Place Open(PartitionId partition, const Stamp& stamp);
   // Takes the key of a record that is not needed any more, if there is one.
   void Write(const Place& place, uint64_t number, std::string_view reply, EffectFeed* feed);
@@ -82,7 +81,8 @@ class Receipts {
 
   ShardState* state_;
   TxnStore store_;
-  absl::btree_map<uint64_t, Sender> senders_;
+  std::vector<Accounts> accounts_;                  // by partition; empty until one is needed
+  absl::flat_hash_map<uint64_t, uint64_t> oldest_;  // by sender: Stamp::oldest
   MonoUs look_at_{0};
   std::string value_;
 };
