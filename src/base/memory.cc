@@ -12,6 +12,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <iterator>
+#include <utility>
 
 #include "base/check.h"
 #include "base/sanitizers.h"
@@ -442,13 +443,19 @@ const char* AllocatorName() {
 
 #endif
 
+void MemoryMeter::MeasureBy(std::function<size_t()> gauge) {
+  *this = {};
+  gauge_ = std::move(gauge);
+}
+
 void MemoryMeter::Sync() {
+  if (gauge_ != nullptr) return;
   CountThisThread();
   base_bytes_ = AllocatedBytes() - thread_bytes();
 }
 
 size_t MemoryMeter::thread_bytes() const {
-  if (allocated_ == nullptr) return 0;
+  if (allocated_ == nullptr) return gauge_ == nullptr ? 0 : gauge_();
   // The allocator writes them as plain words, whole on every machine that it runs on.
   return __atomic_load_n(allocated_, __ATOMIC_RELAXED) - __atomic_load_n(freed_, __ATOMIC_RELAXED) -
          __atomic_load_n(unmetered_, __ATOMIC_RELAXED);

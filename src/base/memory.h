@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <functional>
 
 #include "base/share_count.h"
 
@@ -70,6 +71,10 @@ class MemoryMeter {
   // The part of the thread it counts: what it allocated less what it freed, which may have
   // been another's (it wraps). Any thread may ask while that one lives.
   size_t thread_bytes() const;
+  // As AllocatedBytes, or the gauge.
+  size_t MeasureProcess() const { return gauge_ == nullptr ? AllocatedBytes() : gauge_(); }
+  // For a simulator, whose processes share the allocator: from now on all figures are the gauge's.
+  void MeasureBy(std::function<size_t()> gauge);
 
  private:
   // Counters of the allocator's for the thread of the last Sync; null before it.
@@ -77,6 +82,7 @@ class MemoryMeter {
   const uint64_t* freed_ = nullptr;
   const uint64_t* unmetered_ = nullptr;
   size_t base_bytes_ = 0;  // all that thread_bytes does not tell; wraps
+  std::function<size_t()> gauge_;
 };
 
 // While one lives, meters do not count what its thread allocates and frees. For memory that one thread

@@ -22,6 +22,9 @@ class MemoryBudget {
   MemoryBudget(const MemoryBudget&) = delete;
   MemoryBudget& operator=(const MemoryBudget&) = delete;
 
+  MemoryMeter& meter() { return account_.meter; }
+  const MemoryMeter& meter() const { return account_.meter; }
+
   // Now and then, by the shard's own thread: see MemoryMeter.
   void Sync() {
     if (ledger_ == nullptr) return account_.meter.Sync();
@@ -58,6 +61,7 @@ class MemoryBudget {
   // In a cluster an evicted key is freed when its group has agreed. Until then it does not count
   // either, or more would go for the same room.
   void AddLeavingBytes(int64_t bytes) { leaving_bytes_ += bytes; }
+  int64_t leaving_bytes() const { return leaving_bytes_; }
   int64_t staying_bytes() const { return own_bytes() - leaving_bytes_; }
 
   size_t used_bytes() const {

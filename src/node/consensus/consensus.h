@@ -63,6 +63,10 @@ class Consensus final : private BusHandler {
   void HoldShards() { drivers_.HoldAll(); }
   // Valid after Start; only between turns.
   const Node& node() const { return *context_.node; }
+  // Of the snapshots that are arriving here.
+  uint64_t snapshot_bytes() const {
+    return mover_ == nullptr ? 0 : mover_->receiver().arrived_bytes();
+  }
 
  private:
   // --- BusHandler

@@ -38,6 +38,7 @@ class ConsensusThread final : private DriverHost {
   MonoUs Mono() override;
   UnixMs Wall() override;
   std::string BootId() override;
+  AllocatorStats ReadMemory() override { return ReadAllocatorStats(); }
   std::unique_ptr<WorkQueue> NewQueue(bool is_awaited) override;
   StatusOr<std::unique_ptr<NodeFolder>> OpenFolder(Disk* disk, const std::string& path) override;
   StatusOr<TopologyState> CheckBeforeJoining(const PreJoinQuery& query) override;

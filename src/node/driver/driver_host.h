@@ -1,11 +1,12 @@
 #pragma once
 
-// DriverHost: the machine as Consensus sees it: clocks, network and threads. The server's is
+// DriverHost: the machine as Consensus sees it: clocks, memory, network and threads. The server's is
 // ConsensusThread; a simulator plays its own. Files are reached through a Disk (torc/env.h).
 
 #include <memory>
 #include <string>
 
+#include "base/memory.h"
 #include "bus/bus.h"
 #include "bus/shard_streams.h"
 #include "node/driver/pre_join_check.h"
@@ -21,6 +22,8 @@ class DriverHost {
   virtual UnixMs Wall() = 0;
   // Tells one run of the machine from the next; empty if that is not known.
   virtual std::string BootId() = 0;
+  // The process's, as ReadAllocatorStats.
+  virtual AllocatorStats ReadMemory() = 0;
 
   // `is_awaited`: clients wait for its work. Its `then` runs between two turns of Consensus.
   virtual std::unique_ptr<WorkQueue> NewQueue(bool is_awaited) = 0;

@@ -5,8 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/memory.h"
-
 namespace torc::cluster {
 namespace {
 
@@ -92,7 +90,7 @@ void LoadGauge::Summarize(uint64_t data_bytes, MonoUs now) {
       Stepped(summary_.evictions_per_s, evictions_per_s_, std::max(1.0, evictions_per_s_ / 10));
   if (summary_.limit_bytes == 0) return;
   const double step_bytes = static_cast<double>(summary_.limit_bytes) / 200;
-  const uint64_t allocated = AllocatedBytes();
+  const uint64_t allocated = context_->host->ReadMemory().allocated_bytes;
   const uint64_t tails = std::min<uint64_t>(allocated, context_->shared_state->log_memory_bytes);
   summary_.used_bytes =
       Stepped(summary_.used_bytes, static_cast<double>(allocated - tails), step_bytes);

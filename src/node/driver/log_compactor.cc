@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/log.h"
-#include "base/memory.h"
 #include "base/text.h"
 #include "node/driver_bug.h"
 
@@ -99,8 +98,10 @@ void LogCompactor::Look(bool has_long_unit, MonoUs now) {
   // The request would overtake the messages that a tracker holds back.
   if (!std::ranges::all_of(context_->trackers, &ProposalTracker::is_told_all)) return;
   // Installed snapshots are as good as a base, unless the same partitions came again and again.
-  if (!is_base_wanted_ && context_->log->log_bytes() <
-                              limit + 2 * std::min<uint64_t>(received_bytes_, AllocatedBytes()))
+  if (!is_base_wanted_ &&
+      context_->log->log_bytes() <
+          limit +
+              2 * std::min<uint64_t>(received_bytes_, context_->host->ReadMemory().allocated_bytes))
     return;
   TakeBackUncommitted();
   checkpoint_ = {.phase = Checkpointing::Phase::kAsked,

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/log.h"
-#include "base/memory.h"
 #include "base/text.h"
 #include "node/shared/cluster_map.h"
 
@@ -19,11 +18,12 @@ uint64_t MoveRate(const LiveSettings& settings, const MovePace& pace) {
 }
 
 // Enough learners to keep the sender busy at that rate, while others are added and promoted.
-int64_t LearnersFor(uint64_t bytes_per_s, size_t partition_count) {
+int64_t LearnersFor(uint64_t bytes_per_s, const DriverContext& context) {
   constexpr uint64_t kLearnersMin = 3;
   constexpr uint64_t kStepsInSecond = 4;
   if (bytes_per_s == 0) return GroupLeader::kTaughtMax;
-  const uint64_t partition_bytes = 1 + AllocatedBytes() / std::max<size_t>(partition_count, 1);
+  const size_t partition_count = std::max<size_t>(context.node->groups().replicas().size(), 1);
+  const uint64_t partition_bytes = 1 + context.host->ReadMemory().allocated_bytes / partition_count;
   return static_cast<int64_t>(kLearnersMin + bytes_per_s / kStepsInSecond / partition_bytes);
 }
 
@@ -72,17 +72,18 @@ PartitionMover::PartitionMover(DriverContext* context, LogCompactor* compactor,
                                          UnixMs(clock->WallMs()));
           },
       .tier = context_->settings.store.tier});
-  memory_ =
-      std::make_unique<MemoryKeeper>(MemoryKeeper::Parts{.groups = &context_->node->groups(),
-                                                         .trackers = context_->trackers,
-                                                         .shared_state = context_->shared_state,
-                                                         .settings = &context_->settings,
-                                                         .sender = sender_.get(),
-                                                         .receiver = receiver_.get(),
-                                                         .queue = load_queue_.get(),
-                                                         .shards = context_->shards,
-                                                         .messages = context_->messages,
-                                                         .send = std::move(forward)});
+  memory_ = std::make_unique<MemoryKeeper>(
+      MemoryKeeper::Parts{.groups = &context_->node->groups(),
+                          .trackers = context_->trackers,
+                          .shared_state = context_->shared_state,
+                          .settings = &context_->settings,
+                          .sender = sender_.get(),
+                          .receiver = receiver_.get(),
+                          .queue = load_queue_.get(),
+                          .shards = context_->shards,
+                          .messages = context_->messages,
+                          .read_memory = [this] { return context_->host->ReadMemory(); },
+                          .send = std::move(forward)});
 }
 
 void PartitionMover::OnTransfer(std::string_view payload) {
@@ -97,7 +98,8 @@ void PartitionMover::OnTransfer(std::string_view payload) {
   // A snapshot that only replaces a voter's older copy is accepted however full the node is.
   const bool is_full = piece->offset == 0 && limit != 0 && !context_->settings.may_evict &&
                        !context_->settings.has_tier() &&
-                       !piece->checkpoint.membership.IsVoter(piece->to) && AllocatedBytes() > limit;
+                       !piece->checkpoint.membership.IsVoter(piece->to) &&
+                       context_->host->ReadMemory().allocated_bytes > limit;
   if (!is_full) {
     compactor_->NoteReceived(piece->bytes.size());
     memory_->NoteArrived(piece->bytes.size(), now);
@@ -138,7 +140,7 @@ void PartitionMover::PublishProgress(MonoUs now) {
        .is_urgent = shared.partitions_lacking > 0 || shared.log_memory_bytes > much_log_bytes},
       now);
   const uint64_t rate = MoveRate(context_->settings, pace_);
-  context_->node->LimitLearners(LearnersFor(rate, context_->node->groups().replicas().size()));
+  context_->node->LimitLearners(LearnersFor(rate, *context_));
   ClusterMoveView view = progress_.view();
   if (moving > 0) view.bytes_per_s_max = rate;
   if (moving > 0 && context_->node->placement() != nullptr) {

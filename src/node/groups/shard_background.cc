@@ -125,8 +125,9 @@ bool ShardGroups::Step() {
   SharedNodeState& shared = *state_.parts.shared_state;
   const size_t limit = MemoryLimitBytes(*state_.parts.options);
   const bool holds_much = limit != 0 && shared.garbage_bytes > limit / 32;
+  const MemoryMeter& meter = state_.parts.shard->eviction().budget().meter();
   if (holds_much && checkpoint_.may_cancel() &&
-      MemoryAccount::IsNearlyFull(static_cast<int64_t>(AllocatedBytes()),
+      MemoryAccount::IsNearlyFull(static_cast<int64_t>(meter.MeasureProcess()),
                                   static_cast<int64_t>(limit))) {
     checkpoint_.Cancel();
   }
@@ -167,7 +168,7 @@ void ShardGroups::EveryTick() {
   capacity_at_ = now + kCapacityUs;
   const Eviction& eviction = *state_.parts.shard->services().eviction;
   const size_t limit = eviction.budget().limit_bytes();
-  const size_t used = AllocatedBytes();
+  const size_t used = eviction.budget().meter().MeasureProcess();
   const auto news =
       capacity_.Look({.data_bytes_max = ClusterCapacity(state_.cluster_map, limit),
                       .node_bytes_max = limit,

@@ -4,7 +4,6 @@
 #include <tuple>
 #include <utility>
 
-#include "base/memory.h"
 #include "node/wire/messages.h"
 #include "node/wire/unit_codec.h"
 #include "store/tier/tier.h"
@@ -220,9 +219,8 @@ bool MemoryKeeper::DropStaleCopies() {
 
 // The allocator keeps freed pages for half a second, and each thread has its own: with values or
 // partitions that come and go quickly that is more than a container has to spare.
-void MemoryKeeper::ReturnFreePages() {
+void MemoryKeeper::ReturnFreePages(const AllocatorStats& stats) {
   const size_t limit = parts_.settings->memory_limit_bytes;
-  const AllocatorStats stats = LastAllocatorStats();
   const bool is_due = stats.resident_bytes > limit + limit / 8 &&
                       stats.resident_bytes > stats.active_bytes + limit / 16 + (size_t{8} << 20);
   if (!is_due || std::exchange(is_purging_, true)) return;
@@ -340,19 +338,21 @@ bool MemoryKeeper::Look(bool may_cut, MonoUs now) {
     if (std::exchange(peer.is_heard, false)) peer.heard_at = now;
   }
   // Else it would count as writes in flight, and keys would be evicted to keep that much free.
-  if (HoldsSnapshot()) NoteMove(now);
-  const auto used = limit == 0 ? 0 : static_cast<int64_t>(AllocatedBytes());
+  if (HoldsSnapshot() && !IsPlanted(DriverBug::kSnapshotTakenForBurst)) NoteMove(now);
+  const AllocatorStats memory = limit == 0 ? AllocatorStats() : parts_.read_memory();
+  const auto used = static_cast<int64_t>(memory.allocated_bytes);
   const int64_t log_bytes = LimitLogs(used, may_cut, now);
   const bool rations = limit != 0 && parts_.settings->may_evict;
   MemoryAccount::Verdict verdict;
   if (rations) {
     // Measure again: the logs may be shorter now.
-    verdict = account_.Look(Measure(static_cast<int64_t>(AllocatedBytes()), log_bytes, now), now);
+    const auto used_now = static_cast<int64_t>(parts_.read_memory().allocated_bytes);
+    verdict = account_.Look(Measure(used_now, log_bytes, now), now);
   } else {
     account_ = {};
     verdict.holds_writers = limit != 0 && parts_.settings->has_tier() && IsTierBehind(limit, now);
   }
-  if (limit != 0) ReturnFreePages();
+  if (limit != 0) ReturnFreePages(memory);
   const bool has_dropped = std::exchange(has_arrivals_, false) && rations &&
                            MemoryAccount::IsNearlyFull(used, limit) && DropStaleCopies();
   free_bytes_ = limit == 0 ? INT64_MAX : limit - used;

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/memory.h"
 #include "cluster/raft/group_table.h"
 #include "node/memory/memory_account.h"
 #include "node/memory/node_limits.h"
@@ -39,6 +40,7 @@ class MemoryKeeper {
     WorkQueue* queue = nullptr;
     std::span<ShardPort* const> shards{};
     std::span<std::vector<ToShard>> messages{};               // by shard
+    std::function<AllocatorStats()> read_memory = {};         // of the process
     std::function<void(NodeId, std::string_view)> send = {};  // a forward frame; also to this node
   };
   // All parts must outlive it.
@@ -103,7 +105,7 @@ class MemoryKeeper {
   int64_t LimitLogs(int64_t used_bytes, bool may_cut, MonoUs now);
   bool TellCommits(MonoUs now);
   bool DropStaleCopies();
-  void ReturnFreePages();
+  void ReturnFreePages(const AllocatorStats& stats);
   // Whether entries pile up because the disk tier is slow. Not if it has stopped: one node's disk must
   // not end the writes of all.
   bool IsTierBehind(int64_t limit_bytes, MonoUs now);

@@ -42,12 +42,13 @@ void SnapshotReceiver::OnPiece(const TransferPiece& piece, MonoUs now) {
   const bool follows =
       piece.checkpoint == arrival->first.checkpoint &&
       (arrival->first.total_bytes == 0 || piece.total_bytes == arrival->first.total_bytes) &&
-      piece.offset == arrival->state.size_bytes;
+      piece.offset == arrival->size_bytes;
   if (!follows) return;
   arrival->heard_at = now;
+  arrival->size_bytes += piece.bytes.size();
   arrival->state.Receive(piece.bytes, parts_.tier);
   parts_.log->AppendState(piece.group, piece.bytes);
-  if (arrival->state.size_bytes != piece.total_bytes) return;
+  if (arrival->size_bytes != piece.total_bytes) return;
   const auto is_loading = [](const auto& item) { return item.second->is_whole; };
   arrival->state.has_time = !replica->membership().IsVoter(piece.to) &&
                             piece.total_bytes <= kSmallStateBytesMax &&
@@ -61,6 +62,12 @@ void SnapshotReceiver::OnPiece(const TransferPiece& piece, MonoUs now) {
   parts_.queue->Run(
       [arrival, load = parts_.load] { arrival->loaded = load(std::move(arrival->state)); },
       [arrival] { arrival->is_loaded = true; });
+}
+
+uint64_t SnapshotReceiver::arrived_bytes() const {
+  uint64_t bytes = 0;
+  for (const auto& [group, arrival] : arrivals_) bytes += arrival->size_bytes;
+  return bytes;
 }
 
 void SnapshotReceiver::Drop(const std::shared_ptr<Arrival>& arrival) {

@@ -41,11 +41,14 @@ class SnapshotReceiver {
   std::unique_ptr<LoadedPartition> Take(GroupId group);
   // Whether a snapshot is arriving, being loaded or being freed.
   bool holds_snapshot() const { return !arrivals_.empty() || freeing_count_ > 0; }
+  // The size of those that are arriving or being loaded.
+  uint64_t arrived_bytes() const;
 
  private:
   struct Arrival {
     TransferPiece first;  // without its bytes
     PartitionState state;
+    uint64_t size_bytes = 0;  // so far
     MonoUs heard_at;
     bool is_whole = false;   // all pieces are here; the queue's thread owns `state` and `loaded`
     bool is_loaded = false;  // the queue's thread has given them back

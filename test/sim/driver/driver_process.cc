@@ -12,7 +12,8 @@ DriverProcess::DriverProcess(DriverWorld* world, size_t machine)
     : world_(world),
       machine_(machine),
       threads_(world->machines[machine].shard_count + 1),
-      host_(world, machine, [this] { Wake(sides_.size()); }),
+      host_(
+          world, machine, [this] { Wake(sides_.size()); }, [this] { return UsedBytes(); }),
       disk_(IsDiskless(world->options) ? static_cast<Disk*>(&null_disk_)
                                        : world->machines[machine].disk.get()),
       first_shard_({.partition_count = static_cast<int>(world->options.partitions),
@@ -25,6 +26,10 @@ DriverProcess::DriverProcess(DriverWorld* world, size_t machine)
                   .queue = &snapshot_queue_}),
       sides_(world->machines[machine].shard_count) {
   MakeShards();
+  for (const ShardSide& side : sides_) {
+    side.shard->ShareMemory(nullptr);  // a ledger counts by real threads
+    side.shard->eviction().budget().meter().MeasureBy([this] { return UsedBytes(); });
+  }
   MakeGroups();
   consensus_ = std::make_unique<Consensus>(PartsOfConsensus());
   const Status started = Start();
@@ -42,6 +47,8 @@ void DriverProcess::MakeShards() {
   EngineOptions& options = first_shard_.options();
   options.reads_by_lease = world_->reads_by_lease;
   options.command.databases = world_->options.databases;
+  options.memory_max = world_->memory_bytes_max;
+  if (options.memory_max != 0) options.eviction.policy = EvictionPolicy::kVolatileLru;
   server_options_.io_uring = false;
   server_options_.busy_poll_us = 0;
   ProcessServices& process = *first.services().process;
@@ -263,6 +270,20 @@ void DriverProcess::ShardTurn(size_t index) {
   for (size_t other = 0; other < sides_.size(); ++other) {
     if (other != index) Wake(other);
   }
+}
+
+size_t DriverProcess::UsedBytes() const {
+  constexpr size_t kRestBytes = size_t{512} << 10;
+  size_t bytes =
+      kRestBytes + shared_state_.log_memory_bytes + shared_state_.checkpoint_backlog_bytes;
+  if (consensus_ != nullptr) bytes += consensus_->snapshot_bytes();
+  for (const ShardSide& side : sides_) {
+    if (side.groups == nullptr) continue;
+    bytes +=
+        side.shard->keyspace().usage().data_bytes() + side.groups->copies().usage().data_bytes();
+    bytes += static_cast<size_t>(side.shard->eviction().budget().leaving_bytes());
+  }
+  return bytes;
 }
 
 bool DriverProcess::HasTransactions() {

@@ -48,6 +48,8 @@ class DriverProcess {
   std::optional<uint64_t> DigestOf(const std::string& key);
   // Whether a lock, an intent or a decision is left here.
   bool HasTransactions();
+  // What the process would have allocated by itself: keys, logs and snapshots, and a constant for the rest.
+  size_t UsedBytes() const;
   size_t hint_bytes() { return available_.items().hint_bytes; }
   const SharedNodeState& shared_state() const { return shared_state_; }
   std::shared_ptr<const ClusterHealth> health() const { return shared_state_.health.Get(); }

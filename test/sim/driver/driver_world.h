@@ -122,14 +122,15 @@ class DriverWorld {
   Rng rng;
   ClusterOptions options;  // of all nodes
   bool reads_by_lease = true;
-  uint64_t forwarded_count = 0;  // commands, by processes that have ended
-  uint64_t hot_key_hits = 0;     // likewise
-  uint64_t copy_reads = 0;       // likewise
-  uint64_t thread_moves = 0;     // likewise
-  // As a node does whose memory is nearly full. The real process's memory is not the seed's to decide.
-  bool drops_stale_copies = false;
+  uint64_t forwarded_count = 0;     // commands, by processes that have ended
+  uint64_t hot_key_hits = 0;        // likewise
+  uint64_t copy_reads = 0;          // likewise
+  uint64_t thread_moves = 0;        // likewise
+  int64_t memory_bytes_max = 0;     // maxmemory, with volatile-lru; 0: none
+  bool drops_stale_copies = false;  // at each turn, and not only when memory is nearly full
   bool has_tier = false;
-  SimTime forgotten_at{0};  // when a disk has last lost what was acknowledged
+  int64_t disk_bytes_max = INT64_MAX / 2;  // of a tier
+  SimTime forgotten_at{0};                 // when a disk has last lost what was acknowledged
   uint64_t cold_reads = 0;
   uint64_t dropped_count = 0;
   uint64_t frame_count = 0;    // but for gossip

@@ -21,8 +21,12 @@ class SimTransport;
 class SimHost final : public DriverHost, public Clock, public Entropy {
  public:
   // `wake` asks for a turn of the consensus thread.
-  SimHost(DriverWorld* world, size_t machine, std::function<void()> wake)
-      : world_(world), machine_(machine), wake_(std::move(wake)) {}
+  SimHost(DriverWorld* world, size_t machine, std::function<void()> wake,
+          std::function<size_t()> used_bytes)
+      : world_(world),
+        machine_(machine),
+        wake_(std::move(wake)),
+        used_bytes_(std::move(used_bytes)) {}
 
   void Post(std::function<void()> event) {
     inbox_.push_back(std::move(event));
@@ -39,6 +43,7 @@ class SimHost final : public DriverHost, public Clock, public Entropy {
   MonoUs Mono() override { return world_->machines[machine_].clock.Mono(world_->now()); }
   UnixMs Wall() override { return world_->machines[machine_].clock.Wall(world_->now()); }
   std::string BootId() override { return std::to_string(world_->machines[machine_].boot + 1); }
+  AllocatorStats ReadMemory() override { return {.allocated_bytes = used_bytes_()}; }
   std::unique_ptr<WorkQueue> NewQueue(bool is_awaited) override;
   StatusOr<std::unique_ptr<NodeFolder>> OpenFolder(Disk* disk, const std::string& path) override;
   // Nobody answers in time, which is no objection.
@@ -66,6 +71,7 @@ class SimHost final : public DriverHost, public Clock, public Entropy {
   DriverWorld* world_;
   size_t machine_;
   std::function<void()> wake_;
+  std::function<size_t()> used_bytes_;
   std::deque<std::function<void()>> inbox_;
   SimTransport* transport_ = nullptr;  // Consensus owns it
   std::vector<SimStreams*> streams_;   // likewise; by shard

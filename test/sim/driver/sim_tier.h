@@ -31,7 +31,8 @@ class SimTier final : public MemoryColdStore {
   DriverWorld* world_;
   size_t machine_;
   torc::SimDisk spool_;
-  TierOptions options_{.disk_bytes_max = INT64_MAX / 2, .forced = TierOptions::Forced::kRandom};
+  TierOptions options_{.disk_bytes_max = world_->disk_bytes_max,
+                       .forced = TierOptions::Forced::kRandom};
   Tier tier_{this, RdbColdCodec(), &options_, world_->rng.Next() / 2};
 };
 

@@ -12,7 +12,6 @@ namespace {
 
 DriverWorld* SetUp(const Setup& setup, DriverWorld* world) {
   world->options.enabled = true;
-  // The pace of moves goes by the memory of the real process, which no seed decides.
   world->options.live.move_slowdown_percent = 0;
   setup(world);
   return world;
