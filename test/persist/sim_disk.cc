@@ -43,7 +43,9 @@ class SimFile final : public File {
   Status Sync() override {
     ++disk_->syncs;
     TORC_RETURN_IF_ERROR(disk_->Call());
-    inode_->durable = inode_->bytes;
+    inode_->durable.resize(inode_->same_bytes);
+    inode_->durable.append(inode_->bytes, inode_->same_bytes);
+    inode_->same_bytes = inode_->bytes.size();
     return Status::Ok();
   }
   StatusOr<size_t> ReadAt(uint64_t offset, std::span<char> into) override {
@@ -55,6 +57,7 @@ class SimFile final : public File {
   Status Truncate(uint64_t size_bytes) override {
     TORC_RETURN_IF_ERROR(disk_->Call());
     inode_->bytes.resize(static_cast<size_t>(size_bytes));
+    inode_->same_bytes = std::min(inode_->same_bytes, inode_->bytes.size());
     return Status::Ok();
   }
 

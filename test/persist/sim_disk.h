@@ -56,6 +56,7 @@ class SimDisk final : public Disk {
   struct Inode {
     std::string bytes;
     std::string durable;
+    size_t same_bytes = 0;  // at least so many at their beginnings are equal
   };
   using Names = std::map<std::string, std::shared_ptr<Inode>>;
   // Counts a call; an error if it is the one that fails.
