@@ -53,6 +53,7 @@ class SharedEviction {
   void Weigh(const Dataset& dataset, MonoUs now);
 
  private:
+  bool OnlyPassesWritesOn() const;
   void PassOnLimit();
 
   Eviction* eviction_;
