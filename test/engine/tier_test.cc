@@ -327,6 +327,20 @@ TEST_CASE(
   CHECK(tiered.store.rows.empty());
 }
 
+TEST_CASE("a row that goes while it is being read for its expiry is not taken for damaged") {
+  Tiered it({.partition_count = 1});
+  it.Fill(3, "value", " PX 100");
+  it.Spill();
+  it.engine.AdvanceMs(1000);
+  it.engine.Tick();
+  REQUIRE(it.store.RunOne());
+  Keyspace& keyspace = it.engine.keyspace();
+  REQUIRE_FALSE(keyspace.Find(DbIndex(0), keyspace.Ref("key:0"), keyspace.now()));
+  keyspace.expiry().SuspendExpiry(true);
+  it.Settle();
+  CHECK(it.tier.damaged().read_errors() == 0);
+}
+
 TEST_CASE("changes are taken back although their keys have gone to disk since") {
   for (uint64_t seed = 1; seed <= 4; ++seed) {
     CAPTURE(seed);

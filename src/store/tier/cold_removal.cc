@@ -124,15 +124,16 @@ void ColdReads::FinishExpiry(ColdJob* job) {
   const DbIndex db = job->place.db;
   expiring_tables_.erase(job->place.table);
   const PartitionTable* const table = TableAt(job->place);
-  if (table == nullptr || !job->status.ok() || job->began < void_before_) return;
-  if (keyspace.expiry().is_suspended() && !tier_->is_of_available()) return;
-  if (keyspace.expiry().Spares(job->place.partition)) return;
+  const bool may_expire = table != nullptr && job->status.ok() && job->began >= void_before_ &&
+                          (!keyspace.expiry().is_suspended() || tier_->is_of_available()) &&
+                          !keyspace.expiry().Spares(job->place.partition);
   int64_t earliest_ms = job->earliest_ms;
   bool is_stuck = false;
   for (ColdJob::Item& item : job->items) {
     const KeyRef key{item.key, item.hash, job->place.partition};
+    // In any case, or a row that has gone meanwhile would be taken for a damaged one.
     const std::optional<ColdRow> row = RowOf(*job, &item);
-    if (!row) continue;  // what is in memory is the sweep's
+    if (!row || !may_expire) continue;  // what is in memory is the sweep's
     const bool is_over = row->facts.has_expiry() && row->facts.expiry_ms < keyspace.now().value();
     if (is_over && tier_->MayRemoveUnread(*table) && !keyspace.locks().IsLocked(key.hash)) {
       tier_->RemoveUnread(db, key, row->facts);
@@ -145,6 +146,7 @@ void ColdReads::FinishExpiry(ColdJob* job) {
       keyspace.usage().EndWrites();
     }
   }
+  if (!may_expire) return;
   table->cold->earliest_ms = std::min(earliest_ms, table->cold->earliest_new_ms);
   if (!expires_ || is_stuck) return;
   // Other tables have their turn first: there may be a thousand with a few due keys each.
