@@ -251,7 +251,8 @@ MemoryAccount::Figures MemoryKeeper::Measure(int64_t used_bytes, int64_t log_byt
   figures.transit_bytes += unsaved_bytes;
   figures.is_current &= unsaved_bytes < kCheckpointBacklogBytes;
   for (const auto& [group, replica] : parts_.groups->replicas()) {
-    if (!IsStaleCopy(*replica)) continue;
+    // A snapshot may come before the replica has noticed that it is behind.
+    if (!IsStaleCopy(*replica) && !parts_.receiver->Receives(group)) continue;
     figures.stale_bytes +=
         static_cast<int64_t>(parts_.shared_state->partition_bytes[group.value()]);
   }

@@ -41,6 +41,7 @@ class SnapshotReceiver {
   std::unique_ptr<LoadedPartition> Take(GroupId group);
   // Whether a snapshot is arriving, being loaded or being freed.
   bool holds_snapshot() const { return !arrivals_.empty() || freeing_count_ > 0; }
+  bool Receives(GroupId group) const { return arrivals_.contains(group); }
   // The size of those that are arriving or being loaded.
   uint64_t arrived_bytes() const;
 
