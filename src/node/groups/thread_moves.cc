@@ -137,6 +137,10 @@ void ThreadMoves::Switch(PartitionId partition, ShardGroups& target) {
   new_group.served = true;
   new_group.committed_index = old_group.committed_index;
   process.indexes->NoteMoved(partition);
+  // Both at once: were one held up, the partition would count as overhead, and keys be evicted for it.
+  if (!from.parts.shard->eviction().may_evict()) return;
+  for (ShardGroups* shard : {groups_, &target})
+    shard->shared_eviction_.Weigh(*process.dataset, from.parts.now());
 }
 
 }  // namespace torc::cluster

@@ -51,6 +51,10 @@ std::vector<int64_t> ShareOutRoom(std::span<const Holding> holdings, int64_t roo
 
 void SharedEviction::Allow(NodeId node, int64_t room_bytes, MonoUs now) {
   constexpr int64_t kLapseUs = 500'000;
+  // That node cannot have seen the evictions that are not committed, and asks for them again.
+  const MemoryBudget& budget = eviction_->budget();
+  if (budget.leaving_bytes() > static_cast<int64_t>(budget.limit_bytes() / 32))
+    room_bytes = std::max<int64_t>(room_bytes, 0);
   limits_.Set(node, static_cast<int64_t>(eviction_->RationedBytes()) + room_bytes, now + kLapseUs);
   PassOnLimit();
 }
