@@ -21,14 +21,15 @@ class TinyCluster {
   static constexpr GroupId kGroup{1};
 
   // `voters` first voters on nodes 1..voters, and spare nodes after them.
-  // `witness`: which of the voters has no data; 0: none.
+  // `witness`: the first of the voters that have no data; 0: all have.
   explicit TinyCluster(uint64_t voters, uint64_t spares = 0, ReplicaOptions options = {},
                        uint64_t witness = 0)
       : options_(options) {
     for (uint64_t n = 1; n <= voters + spares; ++n) Boot(n, Incarnation(1));
     for (uint64_t n = 1; n <= voters; ++n)
       founders_.voters.push_back({NodeId(n), Incarnation(1), 0});
-    if (witness != 0) founders_.witnesses = {founders_.voters[witness - 1]};
+    for (uint64_t n = witness; n != 0 && n <= voters; ++n)
+      founders_.witnesses.push_back(founders_.voters[n - 1]);
     for (uint64_t n = 1; n <= voters; ++n) table(n).Found(kGroup, founders_, now_);
     Settle();
   }

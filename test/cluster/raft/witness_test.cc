@@ -124,6 +124,22 @@ TEST_CASE(
   CHECK(trio.at(trio.other).committed() >= last.index);
 }
 
+TEST_CASE("two witnesses keep what they have committed while the only copy was cut off") {
+  TinyCluster cluster(3, 0, {.witness_bytes_kept = 0}, 2);
+  cluster.RunUntilPrimary(1);
+  const LogIndex shared = cluster.Propose(1, "x").index;
+  cluster.Isolate(1);
+  cluster.Run(8'000'000);
+  for (const uint64_t witness : {2, 3}) {
+    REQUIRE(cluster.at(witness).committed() > shared);
+    CHECK(cluster.at(witness).log().base_index() <= shared);
+  }
+  cluster.Heal();
+  cluster.RunUntilPrimary(1);
+  REQUIRE(cluster.Primary() == 1);
+  CHECK(cluster.IsCommitted(cluster.Propose(1, "y")));
+}
+
 TEST_CASE("a leader knows that its witness has not heard of a copy that has caught up") {
   ReplicaOptions options;
   options.quiesce_us = 10'000'000;

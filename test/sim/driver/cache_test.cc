@@ -77,6 +77,27 @@ TEST_CASE_FIXTURE(Quiet, "a node that wakes while it is cut off stays fenced") {
   it.CheckHealedAfter(12'000'000);
 }
 
+TEST_CASE_FIXTURE(Quiet, "a fenced node leads nothing on a recovery order from before its stall") {
+  // One of the other nodes is to get the order.
+  for (size_t offset = 1; offset < 5; ++offset) {
+    Cache it(OnQuorumLoss::kEmpty);
+    const GroupId group(it.clients.PartitionOfKey(kList).value());
+    const size_t stalled = (it.owner + offset) % 5;
+    bool has_stalled = false;
+    it.world.after_turn = [&](size_t machine) {
+      const GroupTable& groups = NodeAt(it.world, machine)->groups();
+      if (groups.LowestGenerationOf(group) > 0 && !std::exchange(has_stalled, true))
+        it.cluster.Suspend(stalled, 25'000'000);
+      for (const auto& [id, replica] : groups.replicas()) {
+        if (id != kTopologyGroup && groups.is_fenced() && replica->role() != Role::kFollower)
+          it.world.Violate("a fenced node leads");
+      }
+    };
+    it.cluster.Kill(it.owner, DriverCluster::kForGood);
+    it.CheckHealedAfter(40'000'000);
+  }
+}
+
 TEST_CASE_FIXTURE(Quiet, "a topology that has a leader is not offered for recovery") {
   Simulation it(1, [](DriverWorld* chosen) {
     Shape{.partitions = 4, .copies = 1}(chosen);

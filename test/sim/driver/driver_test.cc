@@ -67,21 +67,6 @@ TEST_CASE_FIXTURE(Quiet, "no read without locks is stale or torn under random fa
   CHECK(Play(Workload::kCopyReads, 2).copy_reads > 50);
 }
 
-TEST_CASE_FIXTURE(Quiet, "a fenced node leads nothing on a recovery order from before its stall") {
-  // With clang 16 the order waits for 25 s, and another node has the partition by then.
-  CHECK(RunDriver(934, Workload::kCopyReads).violation == "");
-}
-
-TEST_CASE_FIXTURE(Quiet, "healing waits for the leases that the same node has granted") {
-  // With clang 16 the partition has a leader again when the order comes.
-  CHECK(RunDriver(8870, Workload::kCopyReads).violation == "");
-}
-
-TEST_CASE_FIXTURE(Quiet, "witnesses keep the entries that they have committed without a copy") {
-  // With clang 16 two of them elect a leader while the only copy is cut off.
-  CHECK(RunDriver(8388, Workload::kCopyReads).violation == "");
-}
-
 TEST_CASE_FIXTURE(Quiet, "keys in a disk tier break no rule under random faults") {
   const DriverResult sum = Play(Workload::kTier, 3);
   CHECK(sum.operations_ok > sum.operations / 3);
