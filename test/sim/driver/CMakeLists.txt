@@ -1,5 +1,5 @@
 # The shipped driver in simulation: its test, the long run, and the same with planted bugs.
-file(GLOB sources CONFIGURE_DEPENDS *.cc ${PROJECT_SOURCE_DIR}/test/sim/check_*.cc)
+file(GLOB sources CONFIGURE_DEPENDS *.cc clients/*.cc ${PROJECT_SOURCE_DIR}/test/sim/check_*.cc)
 list(FILTER sources EXCLUDE REGEX "_(test|main)\\.cc$")
 # sim_net.cc takes the place of the files of `net` that use libuv. The other files come along, or the linker
 # would fetch them from that room's library, with all that they were compiled together with.

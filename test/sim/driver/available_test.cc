@@ -1,7 +1,7 @@
 // Available keys in scripted situations. The workload `available` has the random ones.
 #include <doctest/doctest.h>
 
-#include "sim/driver/client_call.h"
+#include "sim/driver/clients/client_call.h"
 #include "sim/driver/cluster_truth.h"
 #include "sim/driver/quiet.h"
 #include "sim/driver/simulation.h"

@@ -2,7 +2,7 @@
 // workload `healing`.
 #include <doctest/doctest.h>
 
-#include "sim/driver/bulk_writer.h"
+#include "sim/driver/clients/bulk_writer.h"
 #include "sim/driver/cluster_truth.h"
 #include "sim/driver/quiet.h"
 #include "sim/driver/simulation.h"

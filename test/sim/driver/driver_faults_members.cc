@@ -1,6 +1,6 @@
 // DriverFaults: what only the workloads `elections` and `members` do.
 
-#include "sim/driver/client_call.h"
+#include "sim/driver/clients/client_call.h"
 #include "sim/driver/cluster_truth.h"
 #include "sim/driver/driver_faults.h"
 

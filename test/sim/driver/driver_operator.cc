@@ -4,7 +4,7 @@
 #include <string_view>
 #include <vector>
 
-#include "sim/driver/client_call.h"
+#include "sim/driver/clients/client_call.h"
 
 namespace torc::cluster::sim {
 

@@ -4,12 +4,12 @@
 #include <optional>
 
 #include "node/wire/txn_times.h"
-#include "sim/driver/available_clients.h"
-#include "sim/driver/bulk_writer.h"
+#include "sim/driver/clients/available_clients.h"
+#include "sim/driver/clients/bulk_writer.h"
+#include "sim/driver/clients/index_clients.h"
 #include "sim/driver/cluster_truth.h"
 #include "sim/driver/driver_faults.h"
 #include "sim/driver/driver_operator.h"
-#include "sim/driver/index_clients.h"
 
 namespace torc::cluster::sim {
 namespace {

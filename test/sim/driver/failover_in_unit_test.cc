@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "node/wire/unit_codec.h"
-#include "sim/driver/client_call.h"
+#include "sim/driver/clients/client_call.h"
 #include "sim/driver/cluster_truth.h"
 #include "sim/driver/quiet.h"
 #include "sim/driver/simulation.h"

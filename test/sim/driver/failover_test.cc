@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "base/sanitizers.h"
-#include "sim/driver/client_call.h"
+#include "sim/driver/clients/client_call.h"
 #include "sim/driver/cluster_truth.h"
 #include "sim/driver/failover_measure.h"
 #include "sim/driver/quiet.h"

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "base/text.h"
-#include "sim/driver/bulk_writer.h"
+#include "sim/driver/clients/bulk_writer.h"
 #include "sim/driver/cluster_truth.h"
 
 namespace torc::cluster::sim {

@@ -11,7 +11,7 @@
 #include <functional>
 #include <string>
 
-#include "sim/driver/driver_clients.h"
+#include "sim/driver/clients/driver_clients.h"
 #include "sim/driver/driver_cluster.h"
 
 namespace torc::cluster::sim {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/driver/client_call.h"
+#include "sim/driver/clients/client_call.h"
 #include "sim/driver/cluster_truth.h"
 #include "sim/driver/quiet.h"
 #include "sim/driver/simulation.h"

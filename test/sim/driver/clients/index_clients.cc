@@ -1,4 +1,4 @@
-#include "sim/driver/index_clients.h"
+#include "sim/driver/clients/index_clients.h"
 
 #include <algorithm>
 #include <memory>

@@ -1,4 +1,4 @@
-#include "sim/driver/driver_clients.h"
+#include "sim/driver/clients/driver_clients.h"
 
 #include <algorithm>
 #include <map>

@@ -1,4 +1,4 @@
-#include "sim/driver/client_call.h"
+#include "sim/driver/clients/client_call.h"
 
 #include <map>
 #include <memory>

@@ -7,7 +7,7 @@
 #include <array>
 #include <cstdint>
 
-#include "sim/driver/client_call.h"
+#include "sim/driver/clients/client_call.h"
 
 namespace torc::cluster::sim {
 

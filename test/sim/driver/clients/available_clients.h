@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "sim/driver/client_call.h"
+#include "sim/driver/clients/client_call.h"
 
 namespace torc::cluster::sim {
 

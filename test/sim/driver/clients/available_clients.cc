@@ -1,4 +1,4 @@
-#include "sim/driver/available_clients.h"
+#include "sim/driver/clients/available_clients.h"
 
 #include <set>
 

@@ -1,7 +1,7 @@
-#include "sim/driver/bulk_writer.h"
+#include "sim/driver/clients/bulk_writer.h"
 
 #include "node/wire/unit_codec.h"
-#include "sim/driver/client_call.h"
+#include "sim/driver/clients/client_call.h"
 
 namespace torc::cluster::sim {
 namespace {
