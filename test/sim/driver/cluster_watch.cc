@@ -20,7 +20,7 @@ std::vector<std::pair<uint32_t, uint32_t>> AppendsOf(const LogEntry& entry) {
   if (entry.kind != LogEntry::Kind::kEffects || !unit.Decode(entry.payload)) return appends;
   for (const UnitEffect& effect : unit.effects) {
     const auto args = unit.Args(effect);
-    if (args[0] != "RPUSH" && !(args[0] == "APPEND" && args[1].starts_with('{'))) continue;
+    if ((args[0] != "RPUSH" && args[0] != "APPEND") || !args[1].starts_with('{')) continue;
     appends.emplace_back(ParseUint64(args[1].substr(args[1].find('}') + 1)).value(),
                          std::stoul(std::string(args[2])));
   }

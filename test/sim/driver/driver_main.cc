@@ -15,10 +15,10 @@ int main(int argc, char** argv) {
   const uint64_t seeds = argc > 1 ? std::strtoull(argv[1], nullptr, 10) : 1000;
   const uint64_t first = argc > 2 ? std::strtoull(argv[2], nullptr, 10) : 1;
   // In the order of Workload.
-  constexpr std::array<std::string_view, 16> kNames = {
+  constexpr std::array<std::string_view, 17> kNames = {
       "driver",   "transactions", "logs",      "forwarding", "elections", "healing",
       "recovery", "operators",    "members",   "schemes",    "queries",   "sites",
-      "hot",      "tier",         "available", "copies"};
+      "hot",      "tier",         "available", "copies",     "full"};
   const auto* const name = std::ranges::find(kNames, argc > 3 ? argv[3] : kNames[0]);
   if (name == kNames.end()) {
     std::fprintf(stderr, "There is no workload '%s'\n", argv[3]);

@@ -286,6 +286,15 @@ size_t DriverProcess::UsedBytes() const {
   return bytes;
 }
 
+size_t DriverProcess::ServedBytesOf(PartitionId partition) {
+  size_t bytes = 0;
+  for (const DbIndex db : {DbIndex(0), kSystemDb}) {
+    const PartitionTable* const table = SideOf(partition).shard->keyspace().TableOf(db, partition);
+    bytes += table == nullptr ? 0 : table->data_bytes();
+  }
+  return bytes;
+}
+
 bool DriverProcess::HasTransactions() {
   bool has_any = false;
   // Receipts stay for minutes.

@@ -50,6 +50,9 @@ class DriverProcess {
   bool HasTransactions();
   // What the process would have allocated by itself: keys, logs and snapshots, and a constant for the rest.
   size_t UsedBytes() const;
+  // Of the partition's keys and intents; 0 unless it is served here.
+  size_t ServedBytesOf(PartitionId partition);
+  uint64_t snapshot_bytes() const { return consensus_->snapshot_bytes(); }
   size_t hint_bytes() { return available_.items().hint_bytes; }
   const SharedNodeState& shared_state() const { return shared_state_; }
   std::shared_ptr<const ClusterHealth> health() const { return shared_state_.health.Get(); }

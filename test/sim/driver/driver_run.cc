@@ -7,9 +7,12 @@
 #include "sim/driver/clients/available_clients.h"
 #include "sim/driver/clients/bulk_writer.h"
 #include "sim/driver/clients/index_clients.h"
+#include "sim/driver/clients/job_clients.h"
+#include "sim/driver/clients/page_clients.h"
 #include "sim/driver/cluster_truth.h"
 #include "sim/driver/driver_faults.h"
 #include "sim/driver/driver_operator.h"
+#include "sim/driver/memory_watch.h"
 
 namespace torc::cluster::sim {
 namespace {
@@ -169,6 +172,65 @@ DriverResult RunAvailable(uint64_t seed) {
   return result;
 }
 
+// A node misses writes. When it has much of a snapshot, all others are suspended.
+void StallSnapshot(Simulation* it) {
+  it->world.after_turn = [it, has_stalled = false](size_t machine) mutable {
+    const auto much_bytes = static_cast<uint64_t>(it->world.memory_bytes_max / 8);
+    if (has_stalled || it->cluster.process(machine)->snapshot_bytes() < much_bytes) return;
+    has_stalled = true;
+    it->cluster.Tell(machine, "has part of a snapshot, and the others are suspended");
+    for (size_t other = 0; other < it->cluster.size(); ++other) {
+      if (other != machine && it->cluster.process(other) != nullptr)
+        it->cluster.Suspend(other, 2'400'000);
+    }
+  };
+  it->cluster.Kill(0, 2'000'000);
+  it->world.RunFor(7'000'000);
+  it->world.after_turn = nullptr;
+}
+
+// Some seeds evict from a disk tier, and some write enough for checkpoints.
+DriverResult RunFullCache(uint64_t seed) {
+  constexpr int64_t kPagesThatFit = 400;
+  const bool has_tier = seed % 5 == 0;
+  const bool stalls_snapshot = seed % 5 == 2;
+  const int64_t page_bytes = has_tier ? 600 : 40'000;
+  Simulation it(seed, [=](DriverWorld* world) {
+    Choose(Workload::kTransactions, world);
+    if (world->rng.Chance(0.5)) world->options.live.copy_lease_reads_per_s = 1;
+    if (stalls_snapshot) world->options.live.log_memory_bytes = 1;
+    world->has_tier = has_tier;
+    world->memory_bytes_max = has_tier ? INT64_MAX / 1024 : kPagesThatFit * page_bytes;
+    world->disk_bytes_max = 700'000;
+    world->options.live.move_slowdown_percent = LiveOptions().move_slowdown_percent;
+  });
+  DriverFaults faults(&it, Workload::kForwarding, std::nullopt);
+  IndexClients index_clients(&it.world);
+  PageClients pages(&it.world, static_cast<size_t>(page_bytes));
+  JobClients jobs(&it.world);
+  MemoryWatch watch(&it.world);
+  it.Found();
+  index_clients.Start();
+  pages.Start(kPagesThatFit * (seed % 10 == 3 ? 14 : 3) / 2);
+  jobs.Start();
+  it.clients.Start(2, {.across_slots = 0.6, .forwarded = 0.2, .think_us_max = 120'000});
+  if (!has_tier) watch.Start();
+  if (stalls_snapshot) StallSnapshot(&it);
+  if (seed % 3 == 0) MoveBetweenThreads(&it);
+  faults.Run();
+  index_clients.Stop();
+  jobs.Finish();
+  watch.Stop();
+  pages.Stop();
+  it.world.Await("the copies of a page differ",
+                 [&, keys = pages.Keys()] { return it.cluster.AreCopiesEqual(keys); });
+  DriverResult result = it.Finish();
+  result.queries_ok = index_clients.answered_count();
+  result.jobs_delivered = jobs.delivered_count();
+  result.pages_evicted = pages.evicted_count();
+  return result;
+}
+
 // Some steps are late by so much that a secondary asks its primary meanwhile.
 void DelaySomeSteps(DriverWorld* world) {
   world->on_txn_message = [world, ambush = std::move(world->on_txn_message)](
@@ -236,6 +298,7 @@ DriverResult Run(uint64_t seed, Workload workload, std::optional<Ambush> only) {
 }  // namespace
 
 DriverResult RunDriver(uint64_t seed, Workload workload) {
+  if (workload == Workload::kFullCache) return RunFullCache(seed);
   return workload == Workload::kAvailable ? RunAvailable(seed) : Run(seed, workload, std::nullopt);
 }
 

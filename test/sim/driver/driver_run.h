@@ -27,6 +27,7 @@ enum class Workload : uint8_t {
   kTier,       // one of the others, by the seed, with a disk tier (sim_tier.h)
   kAvailable,  // AvailableClients, beside a few others
   kCopyReads,  // one of the others, by the seed, with reads at all nodes, which lease their copies
+  kFullCache,  // as kQueries, in full memory or a full tier, with PageClients and JobClients
 };
 DriverResult RunDriver(uint64_t seed, Workload workload = Workload::kOneSlot);
 

@@ -18,6 +18,8 @@ DriverResult Play(Workload workload, uint64_t usual_seed_count) {
     sum.operations_ok += result.operations_ok;
     sum.watched_ok += result.watched_ok;
     sum.queries_ok += result.queries_ok;
+    sum.jobs_delivered += result.jobs_delivered;
+    sum.pages_evicted += result.pages_evicted;
     sum.forwarded += result.forwarded;
     sum.hot_key_hits += result.hot_key_hits;
     sum.copy_reads += result.copy_reads;
@@ -65,6 +67,13 @@ TEST_CASE_FIXTURE(Quiet, "no read under the lease of a hot key is stale under ra
 
 TEST_CASE_FIXTURE(Quiet, "no read without locks is stale or torn under random faults") {
   CHECK(Play(Workload::kCopyReads, 2).copy_reads > 50);
+}
+
+TEST_CASE_FIXTURE(Quiet,
+                  "a full cache stays full, and its workers get each job, under random faults") {
+  const DriverResult sum = Play(Workload::kFullCache, 2);
+  CHECK(sum.pages_evicted > 50);
+  CHECK(sum.jobs_delivered > 20);
 }
 
 TEST_CASE_FIXTURE(Quiet, "keys in a disk tier break no rule under random faults") {

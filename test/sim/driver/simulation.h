@@ -23,7 +23,9 @@ struct DriverResult {
   uint64_t operations_ok = 0;
   uint64_t watched_ok = 0;
   uint64_t queries_ok = 0;
-  uint64_t forwarded = 0;  // commands, from one node to another
+  uint64_t jobs_delivered = 0;
+  uint64_t pages_evicted = 0;  // as far as clients have noticed
+  uint64_t forwarded = 0;      // commands, from one node to another
   uint64_t hot_key_hits = 0;
   uint64_t copy_reads = 0;
   uint64_t cold_reads = 0;

@@ -23,6 +23,11 @@ struct ClientCall {
   int64_t patience_us = 10'000'000;
 };
 
+// Whether the error says that the command did not run, and may when the fault is over.
+inline bool IsPassingRefusal(const std::string& error) {
+  return error.starts_with("CLUSTERDOWN ") || error.starts_with("TRYAGAIN ");
+}
+
 // False if nobody listens there.
 bool Call(DriverWorld* world, size_t machine, ClientCall call);
 

@@ -83,8 +83,7 @@ void IndexClients::Query() {
 void IndexClients::Check(const testing::RespValue& reply, const Counts& least) {
   if (reply.IsError()) {
     // A node that has just joined may not know the index yet.
-    const bool is_passing = reply.text.starts_with("CLUSTERDOWN ") ||
-                            reply.text.starts_with("TRYAGAIN ") || reply.text == "i: no such index";
+    const bool is_passing = IsPassingRefusal(reply.text) || reply.text == "i: no such index";
     return world_->Violate(is_passing ? "" : "a query got " + reply.text);
   }
   if (reply.items.size() != 1 + 2 * kHashes || reply.items[0].integer != kHashes)

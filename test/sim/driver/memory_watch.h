@@ -1,0 +1,31 @@
+#pragma once
+
+// MemoryWatch: a full cache stays full, and within its maxmemory, whatever happens to its nodes.
+
+#include <cstdint>
+#include <vector>
+
+#include "sim/driver/driver_world.h"
+
+namespace torc::cluster::sim {
+
+class MemoryWatch {
+ public:
+  explicit MemoryWatch(DriverWorld* world) : world_(world) {}
+
+  // The cache is full by now.
+  void Start();
+  void Stop() { is_stopped_ = true; }
+
+ private:
+  void Look();
+  // Of one copy of each partition.
+  uint64_t KeyBytes();
+
+  DriverWorld* world_;
+  std::vector<uint64_t> partition_bytes_;  // as their leaders have last said
+  uint64_t full_bytes_ = 0;
+  bool is_stopped_ = false;
+};
+
+}  // namespace torc::cluster::sim
