@@ -96,6 +96,7 @@ def send(contender: Contender, requests: int, *arguments: object) -> None:
 def ours(name: str, options: argparse.Namespace, *lines: str) -> Iterator[Contender]:
     cluster = Cluster(os.path.abspath(options.server), lines=lines, threads=(options.threads,))
     try:
+        cluster.hold_leads()
         cluster.start()
         cluster.wait_ok()
         if "cluster-copies 2" in lines:
