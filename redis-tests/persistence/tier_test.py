@@ -68,8 +68,8 @@ class Tier(server_in_folder.FolderTest):
     def test_a_start_keeps_the_tier_and_does_without_it(self):
         link = self.filled("--threads", "2")
         self.assert_whole(link)
+        await_that(lambda: int(info_of(link)["used_memory"]) < 1.1 * MEMORY, self.told)
         info = info_of(link)
-        self.assertLess(int(info["used_memory"]), 1.3 * MEMORY)
         self.assertEqual(info["tier_read_errors"], "0")
         self.assertGreater(float(info["tier_disk_hit_ratio"]), 0.5)
         self.stop()
