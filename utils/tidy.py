@@ -133,11 +133,12 @@ class Rooms:
 
 
 class Folders:
-    """The floors within a room, if its README.md has a table of them. Files outside its folders are on floor 0."""
+    """The floors within a room, if its README.md has a table of them. Files outside its folders are on the floor of
+    the row `./`, or else on floor 0."""
 
     def __init__(self, room, markdown):
         self.room = room
-        self.floors = {f"{room}/{name}": floor for name, floor in Rooms(markdown).floors.items()}
+        self.floors = {room if name == "." else f"{room}/{name}": floor for name, floor in Rooms(markdown).floors.items()}
 
     def _of(self, path):
         return "/".join(path.split("/")[:-1][:self.room.count("/") + 2])

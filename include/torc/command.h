@@ -80,7 +80,7 @@ enum CommandFlag : uint32_t {
   // Torc's own, of a call (see FlagsOfCall): a script that is known and touches nothing but the
   // keys it names.
   kOnlyItsKeys = 1U << 28,
-  // Torc's own: it may take long and yields then, so that others run (command/yielder.h).
+  // Torc's own: it may take long and yields then, so that others run (command/yield/yielder.h).
   kMayYield = 1U << 27,
   kMayPause = kMayYield,  // another name of it
   // Torc's own: without keys it reads or changes nothing but its own session and constants, so that

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/progress.h"
-#include "command/session.h"
+#include "command/session/session.h"
 #include "engine/shard.h"
 #include "persist/aof_file_reader.h"
 #include "persist/aof_writer.h"

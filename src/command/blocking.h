@@ -31,7 +31,7 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "command/blocked_command.h"
+#include "command/session/blocked_command.h"
 #include "store/effects.h"
 
 namespace torc {

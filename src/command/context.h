@@ -12,10 +12,10 @@
 #include <utility>
 #include <vector>
 
-#include "command/arg_cursor.h"
-#include "command/command_registry.h"
 #include "command/services.h"
-#include "command/session.h"
+#include "command/session/session.h"
+#include "command/spec/arg_cursor.h"
+#include "command/spec/command_registry.h"
 #include "resp/reply_writer.h"
 #include "store/keyspace.h"
 
@@ -189,7 +189,7 @@ class CommandContext {
     Block(keys, type, deadline_ns, Supply());
   }
 
-  // --- Long commands (command/yielder.h)
+  // --- Long commands (command/yield/yielder.h)
   // Of its duration, so much was others' time.
   void NoteYielded(int64_t duration_ns) { yielded_ns_ += duration_ns; }
   int64_t yielded_ns() const { return yielded_ns_; }

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "base/ids.h"
-#include "command/arg_cursor.h"
+#include "command/spec/arg_cursor.h"
 
 namespace torc {
 

@@ -4,11 +4,13 @@
 #include <vector>
 
 #include "base/text.h"
-#include "command/command_registry.h"
 #include "command/context.h"
+#include "command/spec/command_registry.h"
 
 namespace torc {
+namespace {
 
+// HELP has the ACL categories that all of the container's subcommands declare.
 CommandSpec HelpSpec(const Command& container) {
   CommandSpec spec;
   spec.name = "help";
@@ -22,6 +24,17 @@ CommandSpec HelpSpec(const Command& container) {
   spec.complexity = "O(1)";
   spec.summary = "Prints the subcommands and what each does.";
   return spec;
+}
+
+}  // namespace
+
+void AddHelpCommands(CommandRegistry& registry) {
+  std::vector<const Command*> containers;
+  for (const Command& command : registry.all()) {
+    if (!command.subcommands.empty() && CommandRegistry::FindSub(command, "help") == nullptr)
+      containers.push_back(&command);
+  }
+  for (const Command* container : containers) registry.Add(HelpSpec(*container), HelpHandler);
 }
 
 void HelpHandler(CommandContext& context, ArgCursor args) {

@@ -2,16 +2,15 @@
 
 // HELP of a container command, made from its subcommands' specs.
 
-#include "command/arg_cursor.h"
-#include "torc/command.h"
+#include "command/spec/arg_cursor.h"
 
 namespace torc {
 
 class CommandContext;
-struct Command;
+class CommandRegistry;
 
-// Its ACL categories are those that all of the container's subcommands declare.
-CommandSpec HelpSpec(const Command& container);
+// Gives each container without one a HELP subcommand.
+void AddHelpCommands(CommandRegistry& registry);
 void HelpHandler(CommandContext& context, ArgCursor args);
 
 }  // namespace torc

@@ -1,7 +1,7 @@
 #pragma once
 
 // PeerTalk: a conversation with another server, for a command that waits for its answers (MIGRATE).
-// It never blocks for long, so that the command may let others run meanwhile (command/yielder.h).
+// It never blocks for long, so that the command may let others run meanwhile (command/yield/yielder.h).
 
 #include "base/buffer.h"
 #include "torc/status.h"

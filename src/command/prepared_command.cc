@@ -1,8 +1,8 @@
 #include "command/prepared_command.h"
 
 #include "base/bytes.h"
-#include "command/cluster/stamp.h"
-#include "command/key_extraction.h"
+#include "command/session/stamp.h"
+#include "command/spec/key_extraction.h"
 #include "store/keyspace.h"
 #include "store/part_prefetcher.h"
 #include "store/tier/keyspace_tier.h"

@@ -6,10 +6,10 @@
 #include <span>
 #include <string_view>
 
-#include "command/arg_cursor.h"
-#include "command/command_registry.h"
 #include "command/services.h"
-#include "command/session.h"
+#include "command/session/session.h"
+#include "command/spec/arg_cursor.h"
+#include "command/spec/command_registry.h"
 #include "resp/request_batch.h"
 #include "store/database.h"
 

@@ -18,9 +18,9 @@
 #include <vector>
 
 #include "base/buffer.h"
-#include "command/outbox.h"
-#include "command/session.h"
-#include "command/subscriptions.h"
+#include "command/session/outbox.h"
+#include "command/session/session.h"
+#include "command/session/subscriptions.h"
 
 namespace torc {
 

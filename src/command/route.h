@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "base/ids.h"
-#include "command/wait_cause.h"
+#include "command/session/wait_cause.h"
 
 namespace torc {
 

@@ -16,14 +16,16 @@
 #include "base/cluster_version.h"
 #include "base/config.h"
 #include "base/ids.h"
-#include "command/command_registry.h"
 #include "command/observers_lock.h"
-#include "command/outbox.h"
 #include "command/peer_talk.h"
 #include "command/persistence.h"
+#include "command/replication.h"
 #include "command/route.h"
-#include "command/session.h"
-#include "command/shard_set.h"
+#include "command/session/outbox.h"
+#include "command/session/session.h"
+#include "command/session/shard_set.h"
+#include "command/spec/arg_cursor.h"
+#include "command/spec/command_registry.h"
 #include "command/stats/command_log.h"
 #include "command/stats/command_stats.h"
 #include "command/stats/info.h"
@@ -174,7 +176,7 @@ inline int64_t DatabasesOf(const Session& session, const CommandOptions& options
 
 struct AccessControl;
 class AclFile;
-// Decides where commands run when there are several shards (command/routing.h).
+// Decides where commands run when there are several shards (command/dispatch/routing.h).
 class Router {
  public:
   virtual ~Router() = default;
@@ -190,7 +192,6 @@ class Router {
 class BlockingTable;
 class Dispatcher;
 class IndexControl;
-class ReplicationControl;
 class LatencyMonitor;
 class Monitors;
 class PoolRules;
@@ -280,5 +281,16 @@ struct Services {
   Forwarder* forwarder = nullptr;       // null: other nodes' calls are not forwarded
   const ClusterVersion* cluster_version = nullptr;  // null: this is no cluster's node
 };
+
+// The flags of a call: a script's are what it says of itself, EXEC's those of its queue as well.
+inline uint32_t CallFlags(const Services& services, const Session& session, const Command& command,
+                          Argv argv) {
+  uint32_t flags = command.spec.flags;
+  if (command.flags_of_call != nullptr) flags = command.flags_of_call(services, flags, argv);
+  if (command.Has(kRunsQueue) && session.transaction != nullptr) {
+    flags |= session.transaction->flags();
+  }
+  return flags;
+}
 
 }  // namespace torc

@@ -1,7 +1,7 @@
 #include "config/config_renames.h"
 
 #include "base/text.h"
-#include "command/redis_commands.h"
+#include "command/spec/redis_commands.h"
 
 namespace torc {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/config.h"
-#include "command/command_registry.h"
+#include "command/spec/command_registry.h"
 
 namespace torc {
 

@@ -1,6 +1,7 @@
 #include "engine/all_rooms.h"
 
-#include "command/command_registry.h"
+#include "command/help.h"
+#include "command/spec/command_registry.h"
 #include "features/acl/acl_commands.h"
 #include "features/admin/admin_commands.h"
 #include "features/blocking/blocking_commands.h"
@@ -81,7 +82,7 @@ void RegisterAllCommands(CommandRegistry& registry) {
   RegisterLogCommands(registry);
   RegisterWaitCommands(registry);
   RegisterReplicationCommands(registry);
-  registry.AddHelp();
+  AddHelpCommands(registry);
 }
 
 TypeTable AllTypes() {

@@ -21,7 +21,7 @@
 #include <vector>
 
 #include "base/spsc_ring.h"
-#include "command/cluster/commit_waits.h"
+#include "command/session/commit_waits.h"
 #include "engine/remote_batch.h"
 #include "engine/world.h"
 

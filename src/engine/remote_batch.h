@@ -26,10 +26,10 @@
 
 #include "base/buffer.h"
 #include "base/ids.h"
-#include "command/arg_cursor.h"
-#include "command/cluster/quorum.h"
-#include "command/cluster/stamp.h"
-#include "command/command_registry.h"
+#include "command/session/quorum.h"
+#include "command/session/stamp.h"
+#include "command/spec/arg_cursor.h"
+#include "command/spec/command_registry.h"
 #include "store/keyspace.h"
 #include "store/request_block.h"
 

@@ -6,7 +6,7 @@
 #include "base/memory.h"
 #include "command/cluster/cluster_interface.h"
 #include "command/index_control.h"
-#include "command/stats/process_totals.h"
+#include "command/observers/process_totals.h"
 #include "engine/all_rooms.h"
 #include "store/tier/keyspace_tier.h"
 #include "store/workload/key_survey.h"

@@ -12,14 +12,15 @@
 
 #include "command/acl/access.h"
 #include "command/blocking.h"
-#include "command/dispatcher.h"
+#include "command/dispatch/dispatcher.h"
+#include "command/long_calls.h"
+#include "command/observers/monitors.h"
+#include "command/observers/tracking.h"
 #include "command/pool/pool_rules.h"
 #include "command/pubsub.h"
 #include "command/services.h"
-#include "command/session.h"
+#include "command/session/session.h"
 #include "command/stats/latency_monitor.h"
-#include "command/stats/monitors.h"
-#include "command/tracking.h"
 #include "engine/background_work.h"
 #include "engine/defrag.h"
 #include "engine/eviction_peers.h"
@@ -124,7 +125,7 @@ class Shard {
 
   // --- Long commands: see Dispatcher
   bool IsLong(const Session& session, const Command& command, Argv argv) const {
-    return dispatcher_.IsLong(session, command, argv);
+    return IsLongCall(services_, session, command, argv);
   }
   bool yielding() const { return dispatcher_.yielding(); }
   bool has_unserved() const { return dispatcher_.has_unserved(); }

@@ -10,8 +10,8 @@
 #include "base/text.h"
 #include "command/blocking.h"
 #include "command/index_control.h"
+#include "command/observers/tracking.h"
 #include "command/pool/pool_rules.h"
-#include "command/tracking.h"
 #include "engine/snapshots.h"
 #include "features/scripting/scripting.h"
 

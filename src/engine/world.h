@@ -24,7 +24,7 @@
 #include <memory>
 #include <vector>
 
-#include "command/shard_set.h"
+#include "command/session/shard_set.h"
 
 namespace torc {
 

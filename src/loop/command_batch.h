@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
-#include "command/dispatcher.h"
-#include "command/session.h"
+#include "command/dispatch/dispatcher.h"
+#include "command/session/session.h"
 #include "loop/connection.h"
 #include "resp/request_batch.h"
 

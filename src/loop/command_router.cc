@@ -3,7 +3,7 @@
 #include <optional>
 
 #include "base/text.h"
-#include "command/routing.h"
+#include "command/dispatch/routing.h"
 #include "engine/shard.h"
 #include "features/scripting/scripting.h"
 

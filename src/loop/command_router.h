@@ -1,7 +1,7 @@
 #pragma once
 
 // CommandRouter: where a client's next command runs when the process has several shards: here, at
-// another one, or here once others are borrowed (command/routing.h, THREADS.md). It keeps a
+// another one, or here once others are borrowed (command/dispatch/routing.h, THREADS.md). It keeps a
 // client's commands in their order.
 
 #include <functional>

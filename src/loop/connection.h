@@ -13,9 +13,9 @@
 #include <string_view>
 #include <vector>
 
-#include "command/routing.h"
+#include "command/dispatch/routing.h"
 #include "command/services.h"
-#include "command/session.h"
+#include "command/session/session.h"
 #include "config/config_values.h"
 #include "memcached/gateway.h"
 #include "net/input_buffer.h"

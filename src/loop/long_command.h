@@ -1,7 +1,7 @@
 #pragma once
 
 // LongCommand: a command that takes so long that others are served within it, by turns of the loop
-// on its own stack: a script, or one over large values, which yields (command/yielder.h).
+// on its own stack: a script, or one over large values, which yields (command/yield/yielder.h).
 //
 // Its client is the only one in hand meanwhile, and nothing is read from it until the command is
 // done: the arguments lie where they were received, and the reply where it was begun.
@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "command/reply_queue.h"
+#include "command/session/reply_queue.h"
 #include "loop/connection.h"
 
 namespace torc {

@@ -1,7 +1,7 @@
 #pragma once
 
 // ParkedClients: the connections of one shard whose next command has not begun and cannot yet, in a
-// queue for each cause (command/wait_cause.h).
+// queue for each cause (command/session/wait_cause.h).
 
 #include <array>
 #include <cstddef>
@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/check.h"
-#include "command/wait_cause.h"
+#include "command/session/wait_cause.h"
 #include "loop/connection.h"
 
 namespace torc {

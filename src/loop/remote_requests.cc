@@ -5,9 +5,9 @@
 #include <bit>
 #include <span>
 
-#include "command/key_extraction.h"
+#include "command/dispatch/routing.h"
 #include "command/pool/fill_read.h"
-#include "command/routing.h"
+#include "command/spec/key_extraction.h"
 #include "command/tier/readiness.h"
 #include "loop/fill_waits.h"
 #include "store/part_prefetcher.h"

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/buffer.h"
-#include "command/reply_queue.h"
+#include "command/session/reply_queue.h"
 #include "loop/command_batch.h"
 #include "net/socket_ring.h"
 

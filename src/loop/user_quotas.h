@@ -1,5 +1,5 @@
 #pragma once
-// UserQuotas: holds this shard's clients to the limits of their ACL users (command/acl/user_limits.h).
+// UserQuotas: holds this shard's clients to the limits of their ACL users (command/users/user_limits.h).
 //
 // Requests count where their client is connected. A connection whose user is above a rate is not served,
 // and those of one user take turns in the order in which they began to wait.
@@ -11,7 +11,7 @@
 #include <cstdint>
 #include <deque>
 
-#include "command/acl/acl_user.h"
+#include "command/users/acl_user.h"
 #include "loop/command_batch.h"
 #include "loop/connection.h"
 #include "loop/deadline_timer.h"

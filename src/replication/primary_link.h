@@ -19,7 +19,7 @@
 #include "base/buffer.h"
 #include "base/progress.h"
 #include "command/persistence.h"
-#include "command/session.h"
+#include "command/session/session.h"
 #include "command/stats/info.h"
 #include "engine/shard.h"
 #include "engine/snapshots.h"

@@ -9,9 +9,9 @@
 #include <functional>
 #include <vector>
 
-#include "command/outbox.h"
 #include "command/replication.h"
-#include "command/session.h"
+#include "command/session/outbox.h"
+#include "command/session/session.h"
 #include "replication/change_stream.h"
 #include "torc/env.h"
 

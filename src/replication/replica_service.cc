@@ -5,7 +5,7 @@
 
 #include "base/log.h"
 #include "base/text.h"
-#include "command/outbox.h"
+#include "command/session/outbox.h"
 #include "net/socket_silence.h"
 
 namespace torc {

@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "command/blocking.h"
-#include "command/dispatcher.h"
+#include "command/dispatch/dispatcher.h"
 #include "resp/errors.h"
 
 namespace torc {

@@ -7,7 +7,7 @@
 
 #include "base/ids.h"
 #include "base/log.h"
-#include "command/dispatcher.h"
+#include "command/dispatch/dispatcher.h"
 #include "features/scripting/scripting.h"
 #include "server/server.h"
 

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "command/acl/acl_users.h"
+#include "command/users/acl_users.h"
 #include "node/admin/user_edits.h"
 #include "torc/env.h"
 

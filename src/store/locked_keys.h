@@ -33,7 +33,7 @@ class LockedKeys {
   bool everything_ = false;
 };
 
-// The LockedKeys of one keyspace (command/yielder.h). Until Unlock they neither expire nor are evicted.
+// The LockedKeys of one keyspace (command/yield/yielder.h). Until Unlock they neither expire nor are evicted.
 // Who runs meanwhile asks IsLocked, changes none of them and moves nothing of their values.
 class KeyLocks {
  public:

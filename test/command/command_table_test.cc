@@ -12,8 +12,8 @@
 #include <vector>
 
 #include "base/text.h"
-#include "command/command_registry.h"
-#include "command/doc_syntax.h"
+#include "command/spec/command_registry.h"
+#include "command/spec/doc_syntax.h"
 #include "engine/all_rooms.h"
 #include "features/admin/command_description.h"
 

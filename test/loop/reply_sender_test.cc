@@ -5,7 +5,7 @@
 #include <memory>
 #include <string>
 
-#include "command/subscriptions.h"
+#include "command/session/subscriptions.h"
 
 namespace torc {
 namespace {

@@ -7,7 +7,7 @@
 #include <memory>
 
 #include "base/config.h"
-#include "command/command_registry.h"
+#include "command/spec/command_registry.h"
 #include "engine/all_rooms.h"
 #include "engine/shard.h"
 #include "torc/env.h"

@@ -116,6 +116,15 @@ class OneBrokenRule(unittest.TestCase):
                 found = findings_of({**room, f"src/ds/{path}": f'#include "ds/{included}"\n'})
                 self.assertEqual([" include: " in finding for finding in found], [] if is_allowed else [True])
 
+    def test_floor_of_the_files_beside_the_folders(self):
+        room = {"src/ds/README.md": "| 1 | `low/` | a | |\n| 2 | `./` | b | |\n| 3 | `high/` | c | |\n",
+                **{f"src/ds/{folder}/a.h": "#pragma once\n" for folder in ("low", "high")}}
+        for path, included, is_allowed in [("b.cc", "low/a.h", True), ("high/b.cc", "ring.h", True),
+                                           ("low/b.cc", "ring.h", False), ("b.cc", "high/a.h", False)]:
+            with self.subTest(path=path, included=included):
+                found = findings_of({**room, f"src/ds/{path}": f'#include "ds/{included}"\n'})
+                self.assertEqual([" include: " in finding for finding in found], [] if is_allowed else [True])
+
     def test_files_of_a_folder(self):
         files = {f"src/ds/part/f{i}.cc": "" for i in range(tidy.FILES_MAX_FOLDER)}
         self.assertEqual(findings_of(files), [])

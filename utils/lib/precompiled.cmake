@@ -40,7 +40,7 @@ endif()
 torc_precompile(torc_server_headers ${TORC_STANDARD_HEADERS})
 target_compile_options(torc_server_headers PRIVATE ${TORC_NO_EXCEPTIONS})
 
-torc_precompile_ours(torc_command_headers <command/context.h> <command/dispatcher.h> <command/key_extraction.h>)
+torc_precompile_ours(torc_command_headers <command/context.h> <command/dispatch/dispatcher.h> <command/spec/key_extraction.h>)
 target_compile_options(torc_command_headers PRIVATE ${TORC_NO_EXCEPTIONS})
 
 # torc_compile_like_server(<target> [COMMANDS]): for the rooms, and for tools that do not use doctest, whose REQUIRE throws.

@@ -4,9 +4,9 @@
 
 #include "command/acl/audit_log.h"
 #include "command/context.h"
+#include "command/observers/client_line.h"
+#include "command/observers/process_totals.h"
 #include "command/services.h"
-#include "command/stats/client_line.h"
-#include "command/stats/process_totals.h"
 
 namespace torc {
 namespace {

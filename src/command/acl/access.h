@@ -6,9 +6,9 @@
 #include <string>
 #include <string_view>
 
-#include "command/acl/acl_log.h"
-#include "command/acl/acl_users.h"
-#include "command/session.h"
+#include "command/session/session.h"
+#include "command/users/acl_log.h"
+#include "command/users/acl_users.h"
 
 namespace torc {
 

@@ -12,7 +12,7 @@
 #include "base/text.h"
 #include "base/user_data.h"
 #include "command/acl/access.h"
-#include "command/stats/client_line.h"
+#include "command/observers/client_line.h"
 
 namespace torc {
 namespace {

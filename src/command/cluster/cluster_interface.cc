@@ -5,7 +5,7 @@
 
 #include "base/key_slot.h"
 #include "base/text.h"
-#include "command/session.h"
+#include "command/session/session.h"
 
 namespace torc {
 

@@ -16,12 +16,12 @@
 
 #include "base/cluster_version.h"
 #include "base/ids.h"
-#include "command/arg_cursor.h"
 #include "command/cluster/available_policy.h"
-#include "command/cluster/cluster_session.h"
-#include "command/cluster/quorum.h"
-#include "command/cluster/stamp.h"
 #include "command/route.h"
+#include "command/session/cluster_session.h"
+#include "command/session/quorum.h"
+#include "command/session/stamp.h"
+#include "command/spec/arg_cursor.h"
 #include "store/database.h"
 
 namespace torc {

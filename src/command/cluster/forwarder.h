@@ -3,8 +3,8 @@
 // Forwarder: what a node of a cluster does with calls whose keys another node leads, when any node
 // is to answer for all (cluster-forward). The server implements it.
 
-#include "command/arg_cursor.h"
 #include "command/route.h"
+#include "command/spec/arg_cursor.h"
 
 namespace torc {
 

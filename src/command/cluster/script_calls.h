@@ -5,9 +5,9 @@
 
 #include <cstdint>
 
-#include "command/arg_cursor.h"
-#include "command/command_registry.h"
-#include "command/session.h"
+#include "command/session/session.h"
+#include "command/spec/arg_cursor.h"
+#include "command/spec/command_registry.h"
 
 namespace torc {
 

@@ -8,7 +8,7 @@
 
 #include "base/hash.h"
 #include "base/text.h"
-#include "command/session.h"
+#include "command/session/session.h"
 
 namespace torc {
 namespace {

@@ -6,8 +6,8 @@
 #include <string_view>
 
 #include "command/cluster/cluster_interface.h"
-#include "command/command_registry.h"
 #include "command/pubsub.h"
+#include "command/spec/command_registry.h"
 
 namespace torc {
 

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "command/context.h"
-#include "command/pool/fill_session.h"
+#include "command/session/fill_session.h"
 
 namespace torc {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "command/key_extraction.h"
+#include "command/spec/key_extraction.h"
 #include "store/pool/fill_leases.h"
 
 namespace torc {

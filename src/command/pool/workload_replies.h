@@ -2,9 +2,9 @@
 // The replies of POOL CURVE, POOL PREFIXES and POOL STATS (conf/manual/WORKLOAD.md). A server's handler and
 // a cluster's plan both end here.
 
-#include "command/command_registry.h"
 #include "command/pool/workload_report.h"
-#include "command/session.h"
+#include "command/session/session.h"
+#include "command/spec/command_registry.h"
 
 namespace torc {
 

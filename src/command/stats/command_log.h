@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "command/arg_cursor.h"
+#include "command/spec/arg_cursor.h"
 
 namespace torc {
 

@@ -12,17 +12,11 @@
 
 #include "base/ids.h"
 #include "base/rng.h"
-#include "command/arg_cursor.h"
+#include "command/spec/arg_cursor.h"
+#include "command/spec/command_registry.h"
 #include "ds/heavy_hitters.h"
 
 namespace torc {
-
-class CommandContext;
-struct Services;
-struct KeyRef;
-
-// Of a request.
-size_t WireBytes(Argv argv);
 
 struct HotKeysSettings {
   bool cpu = false;
@@ -64,10 +58,12 @@ class HotKeys {
 
   HotKeys(const HotKeysSettings& settings, UnixMs now, const CpuTimes& before);
 
-  // The command ran for so long and answered so many bytes.
-  // `services`: the shard's own. Those of the context may show a copy, and know no other shard.
-  void Note(const Services& services, const CommandContext& context, int64_t duration_ns,
-            size_t reply_bytes);
+  // Adds a call to the totals. True if it is sampled: then its keys are to be noted.
+  bool Counts(const Command& command, Argv argv, const Cost& cost, UnixMs now);
+  // `hash`: of the key and its database. `share`: its part of a sampled call's cost.
+  void NoteKey(uint64_t hash, std::string_view key, const Cost& share);
+  // `bytes`: what the key takes after a sampled write; 0 if it is gone.
+  void NoteSize(uint64_t hash, std::string_view key, uint64_t bytes);
   void Stop(UnixMs now);
 
   bool ActiveAt(UnixMs now) const { return !stopped_ && !Over(now); }
@@ -89,8 +85,7 @@ class HotKeys {
     HeavyHitters::Item item;
   };
 
-  bool IsSelected(const CommandContext& context) const;
-  void NoteSize(const CommandContext& context, uint64_t hash, const KeyRef& key);
+  bool IsSelected(const Command& command, Argv argv) const;
   bool Over(UnixMs now) const {
     return settings_.duration_ms > 0 && now.value() - started_.value() >= settings_.duration_ms;
   }

@@ -11,8 +11,6 @@
 
 namespace torc {
 
-class CommandContext;
-
 class SlotFigures {
  public:
   struct Slot {
@@ -22,9 +20,7 @@ class SlotFigures {
   };
 
   SlotFigures() : slots_(kSlotCount) {}
-  // The command ran for so long and answered so many bytes. A script counts as a whole, a
-  // transaction command by command.
-  void Note(const CommandContext& context, int64_t duration_ns, size_t reply_bytes);
+  Slot& Of(int slot) { return slots_[static_cast<size_t>(slot)]; }
   const Slot& Of(int slot) const { return slots_[static_cast<size_t>(slot)]; }
 
  private:

@@ -7,8 +7,8 @@
 
 #include "base/text.h"
 #include "command/cluster/cluster_interface.h"
-#include "command/dispatcher.h"
-#include "command/key_extraction.h"
+#include "command/long_calls.h"
+#include "command/spec/key_extraction.h"
 #include "store/tier/keyspace_tier.h"
 
 namespace torc {
@@ -161,7 +161,7 @@ Readiness FetchKeys(const Services& services, const Session& session, const Comm
   }
   if (own.is_twin()) return Readiness::kReady;
   if (own.reads().has_jobs() && own.spiller().HoldsWriters() &&
-      (services.dispatcher->FlagsOf(session, command, argv) & kDenyOom) != 0) {
+      (CallFlags(services, session, command, argv) & kDenyOom) != 0) {
     own.reads().NoteWaiter(services.keyspace->shard_index());
     return Readiness::kLater;
   }
@@ -224,12 +224,8 @@ LoadedKeys::LoadedKeys(const Services& services, const Session& session, const C
 }
 
 void LoadedKeys::UnloadIfPressed() const {
-  if (loaded_.empty() || !IsPressedForMemory(services_)) return;
+  if (loaded_.empty() || !services_.eviction->budget().IsFarExceeded()) return;
   for (const auto& [db, key] : loaded_) HeldTier(services_, key.partition)->Unload(db, key);
-}
-
-bool IsPressedForMemory(const Services& services) {
-  return services.eviction->budget().IsFarExceeded();
 }
 
 std::string_view NoteUnready(Session& session, Readiness readiness) {
@@ -250,8 +246,8 @@ Readiness ReadinessOf(const Services& services, const Session& session, const Co
         is_hot ? Readiness::kReady : ReadinessInTier(services, session, command, argv, hint);
     if (readiness != Readiness::kReady) return readiness;
   }
-  const bool stands_back = keyspace.locks().keys_are_locked() &&
-                           services.dispatcher->MustStandBack(session, command, argv);
+  const bool stands_back =
+      keyspace.locks().keys_are_locked() && MustStandBack(services, session, command, argv);
   return stands_back ? Readiness::kLocked : Readiness::kReady;
 }
 

@@ -9,9 +9,9 @@
 #include <utility>
 #include <vector>
 
-#include "command/arg_cursor.h"
 #include "command/prepared_command.h"
 #include "command/services.h"
+#include "command/spec/arg_cursor.h"
 #include "store/tier/cold_job.h"
 
 namespace torc {
@@ -69,8 +69,6 @@ class LoadedKeys {
   std::vector<std::pair<DbIndex, KeyRef>> loaded_;
   Readiness readiness_ = Readiness::kReady;
 };
-// Whether what a running command has loaded should leave memory again as soon as it has been read.
-bool IsPressedForMemory(const Services& services);
 
 // Begins to read the first keys of commands that will run later, as far as they are on disk.
 void FetchKeysAhead(const Services& services, DbIndex db,

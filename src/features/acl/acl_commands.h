@@ -3,7 +3,7 @@
 // ACL: users and what they may do. The rules themselves, and the checks, are in command/ (acl_user,
 // access); here are the commands that show and change them.
 
-#include "command/command_registry.h"
+#include "command/spec/command_registry.h"
 
 namespace torc {
 

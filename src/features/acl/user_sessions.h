@@ -4,8 +4,8 @@
 
 #include <functional>
 
-#include "command/acl/acl_user.h"
-#include "command/session.h"
+#include "command/session/session.h"
+#include "command/users/acl_user.h"
 
 namespace torc {
 

@@ -3,7 +3,7 @@
 #include <array>
 
 #include "command/context.h"
-#include "command/stats/client_line.h"
+#include "command/observers/client_line.h"
 
 namespace torc {
 

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "command/command_registry.h"
+#include "command/spec/command_registry.h"
 #include "resp/reply_writer.h"
 
 namespace torc {

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "command/context.h"
-#include "command/doc_syntax.h"
+#include "command/spec/doc_syntax.h"
 #include "features/admin/admin_commands.h"
 
 namespace torc {

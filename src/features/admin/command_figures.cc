@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/text.h"
-#include "command/stats/process_totals.h"
+#include "command/observers/process_totals.h"
 #include "command/stats/slot_figures.h"
 
 namespace torc {

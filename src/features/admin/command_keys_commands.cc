@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "command/context.h"
-#include "command/key_extraction.h"
+#include "command/spec/key_extraction.h"
 #include "features/admin/admin_commands.h"
 #include "features/admin/command_description.h"
 

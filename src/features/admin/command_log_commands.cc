@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "command/context.h"
-#include "command/stats/process_totals.h"
+#include "command/observers/process_totals.h"
 #include "command/told_version.h"
 #include "features/admin/admin_commands.h"
 

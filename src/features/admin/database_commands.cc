@@ -8,8 +8,8 @@
 #include "command/cluster/available_keys.h"
 #include "command/context.h"
 #include "command/index_control.h"
+#include "command/observers/tracking.h"
 #include "command/persistence.h"
-#include "command/tracking.h"
 #include "features/admin/admin_commands.h"
 #include "resp/errors.h"
 

@@ -13,7 +13,7 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "command/context.h"
-#include "command/stats/client_line.h"
+#include "command/observers/client_line.h"
 #include "features/admin/access.h"
 #include "features/admin/admin_commands.h"
 

@@ -3,7 +3,7 @@
 // DEBUG's subcommands, by what they look at. Each gets its arguments behind the subcommand's name,
 // in a number that its row in debug_commands.cc allows.
 
-#include "command/arg_cursor.h"
+#include "command/spec/arg_cursor.h"
 
 namespace torc {
 

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "command/context.h"
+#include "command/observers/process_totals.h"
 #include "command/stats/latency_monitor.h"
-#include "command/stats/process_totals.h"
 #include "features/admin/admin_commands.h"
 #include "features/admin/latency_report.h"
 

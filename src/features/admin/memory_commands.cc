@@ -7,8 +7,8 @@
 #include "base/memory.h"
 #include "base/text.h"
 #include "command/context.h"
+#include "command/observers/process_totals.h"
 #include "command/stats/info.h"
-#include "command/stats/process_totals.h"
 #include "features/admin/admin_commands.h"
 #include "resp/errors.h"
 

@@ -4,7 +4,7 @@
 
 #include "command/cluster/cluster_interface.h"
 #include "command/context.h"
-#include "command/dispatcher.h"
+#include "command/dispatch/dispatcher.h"
 #include "features/blocking/blocking_commands.h"
 
 namespace torc {

@@ -2,7 +2,7 @@
 
 // What operators do with the available keys of a cluster: CLUSTER POLICY, REPAIR and SCANAVAILABLE.
 
-#include "command/command_registry.h"
+#include "command/spec/command_registry.h"
 
 namespace torc {
 

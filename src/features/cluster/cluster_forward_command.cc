@@ -3,7 +3,7 @@
 #include "command/acl/access.h"
 #include "command/cluster/cluster_interface.h"
 #include "command/context.h"
-#include "command/stats/client_line.h"
+#include "command/observers/client_line.h"
 #include "resp/errors.h"
 
 namespace torc {

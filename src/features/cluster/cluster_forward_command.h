@@ -4,7 +4,7 @@
 // (cluster-forward). It proves that it is one, and says for whom the next commands are: they run
 // with that user's rights, in its database, and are answered in its protocol.
 
-#include "command/arg_cursor.h"
+#include "command/spec/arg_cursor.h"
 
 namespace torc {
 

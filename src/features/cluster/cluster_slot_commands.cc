@@ -14,7 +14,7 @@
 #include "command/scan_args.h"
 #include "command/stats/slot_figures.h"
 #include "command/tier/readiness.h"
-#include "command/yielder.h"
+#include "command/yield/yielder.h"
 #include "features/cluster/cluster_view_commands.h"
 #include "resp/errors.h"
 

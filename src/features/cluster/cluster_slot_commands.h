@@ -2,8 +2,8 @@
 
 // Commands about single slots, and CLUSTERSCAN, which walks from one to the next.
 
-#include "command/command_registry.h"
 #include "command/context.h"
+#include "command/spec/command_registry.h"
 
 namespace torc {
 

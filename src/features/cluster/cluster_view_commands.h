@@ -4,9 +4,9 @@
 
 #include <string_view>
 
-#include "command/arg_cursor.h"
 #include "command/cluster/cluster_interface.h"
 #include "command/context.h"
+#include "command/spec/arg_cursor.h"
 
 namespace torc {
 

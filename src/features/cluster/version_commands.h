@@ -3,7 +3,7 @@
 // GETVERSIONS and SETVERSION as clients find them. They work on available keys only, for which a node
 // has handlers of its own (node/available/available_call.h); here they are refused.
 
-#include "command/command_registry.h"
+#include "command/spec/command_registry.h"
 
 namespace torc {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "command/context.h"
-#include "command/stats/client_line.h"
+#include "command/observers/client_line.h"
 
 namespace torc {
 

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "command/context.h"
-#include "command/stats/client_line.h"
+#include "command/observers/client_line.h"
 #include "features/connection/client_filter.h"
 #include "features/connection/connection_commands.h"
 

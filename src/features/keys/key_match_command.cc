@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "command/context.h"
-#include "command/dispatcher.h"
+#include "command/dispatch/dispatcher.h"
 #include "command/tier/readiness.h"
 #include "features/keys/key_commands.h"
 #include "features/keys/match_deletion.h"

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "command/context.h"
-#include "command/yielder.h"
+#include "command/yield/yielder.h"
 #include "features/keys/key_commands.h"
 #include "features/keys/migration.h"
 #include "persist/payload_footer.h"

@@ -11,9 +11,9 @@
 #include <string_view>
 #include <vector>
 
-#include "command/arg_cursor.h"
 #include "command/services.h"
-#include "command/session.h"
+#include "command/session/session.h"
+#include "command/spec/arg_cursor.h"
 
 namespace torc {
 

@@ -1,8 +1,8 @@
 #pragma once
 // POOL, INFO pools and INFO keysizes (conf/manual/POOLS.md, WORKLOAD.md).
 
-#include "command/command_registry.h"
 #include "command/services.h"
+#include "command/spec/command_registry.h"
 
 namespace torc {
 

@@ -2,7 +2,7 @@
 
 #include "base/text.h"
 #include "command/cluster/cluster_interface.h"
-#include "command/stats/process_totals.h"
+#include "command/observers/process_totals.h"
 
 namespace torc {
 namespace {

@@ -1,7 +1,7 @@
 // MONITOR: the client is told of every command from now on, and may not look at data any more.
 
 #include "command/context.h"
-#include "command/stats/monitors.h"
+#include "command/observers/monitors.h"
 #include "features/pubsub/pubsub_commands.h"
 
 namespace torc {

@@ -7,9 +7,9 @@
 #include "base/glob.h"
 #include "command/cluster/cluster_interface.h"
 #include "command/context.h"
+#include "command/observers/process_totals.h"
 #include "command/pubsub.h"
 #include "command/replication.h"
-#include "command/stats/process_totals.h"
 #include "features/pubsub/pubsub_commands.h"
 
 namespace torc {

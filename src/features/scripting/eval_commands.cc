@@ -2,7 +2,7 @@
 #include <utility>
 
 #include "command/context.h"
-#include "command/dispatcher.h"
+#include "command/dispatch/dispatcher.h"
 #include "features/scripting/script_flags.h"
 #include "features/scripting/script_specs.h"
 #include "features/scripting/scripting.h"

@@ -10,7 +10,7 @@
 #include "base/text.h"
 #include "command/cluster/cluster_interface.h"
 #include "command/context.h"
-#include "command/dispatcher.h"
+#include "command/dispatch/dispatcher.h"
 #include "features/scripting/running_commands.h"
 #include "features/scripting/script_flags.h"
 #include "features/scripting/script_specs.h"

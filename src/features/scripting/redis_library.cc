@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "command/acl/access.h"
 #include "command/context.h"
-#include "command/key_extraction.h"
+#include "command/spec/key_extraction.h"
 #include "features/scripting/function_library.h"
 #include "features/scripting/lua_entry.h"
 #include "features/scripting/reply_conversion.h"

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "command/context.h"
-#include "command/tracking.h"
+#include "command/observers/tracking.h"
 #include "resp/errors.h"
 
 namespace torc {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "command/context.h"
-#include "command/dispatcher.h"
+#include "command/dispatch/dispatcher.h"
 #include "resp/errors.h"
 
 namespace torc {

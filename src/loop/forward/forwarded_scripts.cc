@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "command/cluster/stamp.h"
+#include "command/session/stamp.h"
 #include "features/scripting/scripting.h"
 #include "resp/resp_text.h"
 

@@ -8,8 +8,8 @@
 // in a pipeline or a transaction NOSCRIPT comes too late to send it again.
 
 #include "base/buffer.h"
-#include "command/arg_cursor.h"
 #include "command/services.h"
+#include "command/spec/arg_cursor.h"
 
 namespace torc {
 

@@ -5,8 +5,8 @@
 
 #include "base/cluster_version.h"
 #include "base/key_slot.h"
-#include "command/acl/acl_user.h"
 #include "command/cluster/script_calls.h"
+#include "command/users/acl_user.h"
 #include "engine/shard.h"
 #include "loop/forward/forwarded_scripts.h"
 #include "loop/remote_requests.h"

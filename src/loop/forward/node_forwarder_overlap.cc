@@ -5,7 +5,7 @@
 #include <memory>
 #include <vector>
 
-#include "command/key_extraction.h"
+#include "command/spec/key_extraction.h"
 #include "loop/forward/node_forwarder.h"
 #include "loop/remote_requests.h"
 

@@ -1,7 +1,7 @@
 // NodeForwarder: reads that this node answers under a lease, on a copy (node/reads/) or on a hot key
 // (node/leases/), and their order among the client's other commands.
 
-#include "command/key_extraction.h"
+#include "command/spec/key_extraction.h"
 #include "loop/forward/node_forwarder.h"
 #include "loop/remote_requests.h"
 

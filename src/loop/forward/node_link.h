@@ -16,7 +16,7 @@
 
 #include "base/buffer.h"
 #include "base/ids.h"
-#include "command/cluster/quorum.h"
+#include "command/session/quorum.h"
 #include "loop/forward/stamp_lanes.h"
 #include "net/connector.h"
 #include "net/stream.h"

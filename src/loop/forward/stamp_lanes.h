@@ -1,6 +1,6 @@
 #pragma once
 
-// StampLanes: numbers the writes that a shard forwards (command/cluster/stamp.h). Each link has its
+// StampLanes: numbers the writes that a shard forwards (command/session/stamp.h). Each link has its
 // own lane (a sequence of numbers), so that a write waiting for a key or a failed node does not
 // keep leaders from dropping the receipts of all other writes. Lanes are reused, because leaders
 // remember each one for minutes.
@@ -9,7 +9,7 @@
 #include <deque>
 #include <vector>
 
-#include "command/cluster/stamp.h"
+#include "command/session/stamp.h"
 
 namespace torc {
 

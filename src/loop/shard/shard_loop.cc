@@ -7,7 +7,7 @@
 #include "base/check.h"
 #include "base/ids.h"
 #include "base/log.h"
-#include "command/dispatcher_run.h"
+#include "command/dispatch/dispatcher_run.h"
 #include "command/index_control.h"
 #include "features/connection/authentication.h"
 #include "host/crash_report.h"

@@ -1,4 +1,4 @@
-// Commands that yield (command/yielder.h): a whole turn of the loop runs on the stack of one, with
+// Commands that yield (command/yield/yielder.h): a whole turn of the loop runs on the stack of one, with
 // its background work and all. What stands back is tried again when it is done, before its own
 // client's next command.
 //

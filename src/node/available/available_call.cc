@@ -8,7 +8,7 @@
 #include "base/parse_hex.h"
 #include "base/text.h"
 #include "command/expiry_args.h"
-#include "command/key_extraction.h"
+#include "command/spec/key_extraction.h"
 #include "node/wire/call_keys.h"
 #include "resp/errors.h"
 #include "resp/reply_parts.h"

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "available/item_name.h"
-#include "command/arg_cursor.h"
-#include "command/command_registry.h"
+#include "command/spec/arg_cursor.h"
+#include "command/spec/command_registry.h"
 
 namespace torc::cluster {
 

@@ -18,7 +18,7 @@
 
 #include "available/coordinator.h"
 #include "command/cluster/available_policy.h"
-#include "command/command_registry.h"
+#include "command/spec/command_registry.h"
 #include "command/stats/info.h"
 #include "engine/shard.h"
 #include "node/available/available_commands.h"

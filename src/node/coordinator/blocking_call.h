@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "command/command_registry.h"
+#include "command/spec/command_registry.h"
 #include "node/wire/call_keys.h"
 
 namespace torc::cluster {

@@ -5,8 +5,8 @@
 
 #include "command/acl/access.h"
 #include "command/acl/audit_log.h"
+#include "command/dispatch/routing.h"
 #include "command/index_control.h"
-#include "command/routing.h"
 #include "features/keys/migration.h"
 #include "types/search/search_rounds.h"
 

@@ -7,7 +7,7 @@
 #include "base/text.h"
 #include "command/cluster/available_keys.h"
 #include "command/index_control.h"
-#include "command/stats/process_totals.h"
+#include "command/observers/process_totals.h"
 #include "node/coordinator/plan.h"
 #include "node/shard/remote_listeners.h"
 #include "node/txn/search_answers.h"

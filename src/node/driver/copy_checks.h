@@ -20,7 +20,7 @@
 #include <vector>
 
 #include "cluster/node.h"
-#include "command/cluster/cluster_session.h"
+#include "command/session/cluster_session.h"
 #include "node/shared/proposal_tracker.h"
 #include "node/wire/messages.h"
 #include "wal/write_ahead_log.h"

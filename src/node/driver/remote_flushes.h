@@ -16,7 +16,7 @@
 #include <utility>
 
 #include "cluster/node.h"
-#include "command/cluster/cluster_session.h"
+#include "command/session/cluster_session.h"
 #include "node/shared/proposal_tracker.h"
 #include "node/shared/shard_link.h"
 #include "node/wire/messages.h"

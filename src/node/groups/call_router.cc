@@ -4,9 +4,9 @@
 
 #include "base/key_slot.h"
 #include "base/text.h"
-#include "command/dispatcher.h"
-#include "command/session.h"
-#include "command/transaction.h"
+#include "command/dispatch/dispatcher.h"
+#include "command/session/session.h"
+#include "command/session/transaction.h"
 #include "features/keys/match_deletion.h"
 #include "node/available/available_node.h"
 #include "node/coordinator/txn_coordinator.h"

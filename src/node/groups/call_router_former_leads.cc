@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/text.h"
-#include "command/dispatcher.h"
+#include "command/dispatch/dispatcher.h"
 #include "command/scan_args.h"
 #include "node/groups/call_router.h"
 #include "node/wire/messages.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/key_slot.h"
-#include "command/session.h"
+#include "command/session/session.h"
 #include "node/coordinator/txn_coordinator.h"
 #include "node/driver_bug.h"
 #include "node/groups/call_router.h"

@@ -8,7 +8,7 @@
 #include "base/log.h"
 #include "base/prefetch.h"
 #include "command/cluster/sentinel_view.h"
-#include "command/stats/process_totals.h"
+#include "command/observers/process_totals.h"
 #include "host/scheduling.h"
 #include "node/driver_bug.h"
 #include "store/tier/keyspace_tier.h"

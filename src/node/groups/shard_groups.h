@@ -20,8 +20,8 @@
 #include <utility>
 #include <vector>
 
-#include "command/reply_queue.h"
-#include "command/tracking.h"
+#include "command/observers/tracking.h"
+#include "command/session/reply_queue.h"
 #include "engine/background_work.h"
 #include "node/groups/call_router.h"
 #include "node/groups/shard_transactions.h"

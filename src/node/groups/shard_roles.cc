@@ -8,9 +8,9 @@
 #include "base/check.h"
 #include "base/key_slot.h"
 #include "command/blocking.h"
-#include "command/dispatcher.h"
+#include "command/dispatch/dispatcher.h"
+#include "command/observers/tracking.h"
 #include "command/pubsub.h"
-#include "command/tracking.h"
 #include "node/driver_bug.h"
 #include "node/groups/shard_groups.h"
 

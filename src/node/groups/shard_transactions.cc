@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "command/routing.h"
+#include "command/dispatch/routing.h"
 #include "node/coordinator/node_calls.h"
 #include "node/reads/local_reads.h"
 #include "node/shard/warm_copies.h"

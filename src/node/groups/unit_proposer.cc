@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "command/key_extraction.h"
+#include "command/spec/key_extraction.h"
 #include "node/driver_bug.h"
 #include "node/reads/local_reads.h"
 #include "node/shard/txn_link.h"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "command/stats/monitors.h"
+#include "command/observers/monitors.h"
 #include "node/driver_bug.h"
 #include "node/txn/trial.h"
 #include "node/wire/call_keys.h"

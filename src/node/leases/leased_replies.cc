@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "cluster/clock_rates.h"
-#include "command/stats/monitors.h"
+#include "command/observers/monitors.h"
 #include "node/leases/key_leases.h"
 
 namespace torc::cluster {

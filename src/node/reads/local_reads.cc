@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "command/key_extraction.h"
+#include "command/spec/key_extraction.h"
 #include "node/driver_bug.h"
 #include "node/leases/key_leases.h"
 #include "node/shard/copy_applier.h"

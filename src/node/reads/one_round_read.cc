@@ -5,8 +5,8 @@
 
 #include "base/cluster_version.h"
 #include "cluster/clock_rates.h"
-#include "command/key_extraction.h"
 #include "command/pool/fill_read.h"
+#include "command/spec/key_extraction.h"
 #include "node/reads/local_reads.h"
 #include "node/wire/call_keys.h"
 #include "resp/reply_parts.h"

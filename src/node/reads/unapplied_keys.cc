@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "command/key_extraction.h"
+#include "command/spec/key_extraction.h"
 #include "node/driver_bug.h"
 #include "node/wire/call_keys.h"
 #include "node/wire/record_keys.h"

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "command/command_registry.h"
+#include "command/spec/command_registry.h"
 #include "node/reads/key_ages.h"
 #include "node/shared/shard_link.h"
 #include "node/wire/unit_codec.h"

@@ -1,7 +1,7 @@
 #include "node/shard/call_slot.h"
 
 #include "base/key_slot.h"
-#include "command/key_extraction.h"
+#include "command/spec/key_extraction.h"
 
 namespace torc::cluster {
 

@@ -3,9 +3,9 @@
 // The slot that a call belongs to.
 
 #include "base/ids.h"
-#include "command/arg_cursor.h"
-#include "command/command_registry.h"
-#include "command/transaction.h"
+#include "command/session/transaction.h"
+#include "command/spec/arg_cursor.h"
+#include "command/spec/command_registry.h"
 #include "store/database.h"
 
 namespace torc::cluster {

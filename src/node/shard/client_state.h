@@ -5,7 +5,7 @@
 #include <memory>
 #include <optional>
 
-#include "command/session.h"
+#include "command/session/session.h"
 #include "node/shard/shard_state.h"
 
 namespace torc::cluster {

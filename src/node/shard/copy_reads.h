@@ -12,7 +12,7 @@
 #include <optional>
 #include <vector>
 
-#include "command/session.h"
+#include "command/session/session.h"
 #include "node/shared/shard_link.h"
 
 namespace torc::cluster {

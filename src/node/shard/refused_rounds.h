@@ -14,7 +14,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "command/session.h"
+#include "command/session/session.h"
 
 namespace torc::cluster {
 

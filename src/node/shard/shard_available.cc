@@ -5,7 +5,7 @@
 #include "base/cluster_version.h"
 #include "base/key_slot.h"
 #include "base/text.h"
-#include "command/key_extraction.h"
+#include "command/spec/key_extraction.h"
 #include "command/tier/readiness.h"
 #include "node/available/available_node.h"
 #include "node/shard/call_slot.h"

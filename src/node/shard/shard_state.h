@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "command/cluster/cluster_interface.h"
-#include "command/cluster/commit_waits.h"
+#include "command/session/commit_waits.h"
 #include "engine/shard.h"
 #include "node/link_proof.h"
 #include "node/shard/call_slot.h"

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "command/cluster/quorum.h"
+#include "command/session/quorum.h"
 
 namespace torc::cluster {
 

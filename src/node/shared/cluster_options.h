@@ -13,7 +13,7 @@
 #include "cluster/raft/replica_storage.h"
 #include "cluster/topology/node_metadata.h"
 #include "command/cluster/cluster_interface.h"
-#include "command/cluster/quorum.h"
+#include "command/session/quorum.h"
 #include "torc/status.h"
 
 namespace torc::cluster {

@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "command/cluster/stamp.h"
+#include "command/session/stamp.h"
 #include "node/txn/txn_store.h"
 
 namespace torc::cluster {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "command/key_extraction.h"
+#include "command/spec/key_extraction.h"
 
 namespace torc::cluster {
 

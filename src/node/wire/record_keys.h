@@ -8,7 +8,7 @@
 #include <optional>
 #include <string_view>
 
-#include "command/arg_cursor.h"
+#include "command/spec/arg_cursor.h"
 #include "node/wire/txn_message.h"
 
 namespace torc::cluster {

@@ -13,7 +13,7 @@
 
 #include "base/ids.h"
 #include "cluster/ids.h"
-#include "command/cluster/quorum.h"
+#include "command/session/quorum.h"
 #include "store/effects.h"
 
 namespace torc::cluster {

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "command/command_registry.h"
+#include "command/spec/command_registry.h"
 
 namespace torc {
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "command/yielder.h"
+#include "command/yield/yielder.h"
 #include "types/array/array_access.h"
 #include "types/array/array_commands.h"
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/glob.h"
-#include "command/yielder.h"
+#include "command/yield/yielder.h"
 #include "types/array/array_access.h"
 #include "types/array/array_commands.h"
 #include "types/array/regex.h"

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "command/value_type.h"
-#include "command/working_copy.h"
+#include "command/yield/working_copy.h"
 #include "types/array/array_access.h"
 #include "types/array/array_commands.h"
 #include "types/array/array_type.h"

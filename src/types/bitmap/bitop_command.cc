@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "command/yielder.h"
+#include "command/yield/yielder.h"
 #include "resp/errors.h"
 #include "store/private_value.h"
 #include "types/bitmap/bitmap_commands.h"

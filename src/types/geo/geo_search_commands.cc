@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/text.h"
-#include "command/yielder.h"
+#include "command/yield/yielder.h"
 #include "resp/errors.h"
 #include "types/geo/geo_access.h"
 #include "types/geo/geo_commands.h"

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "command/context.h"
-#include "command/field_sets.h"
+#include "command/session/field_sets.h"
 #include "resp/errors.h"
 #include "types/hash/hash_access.h"
 #include "types/hash/hash_commands.h"

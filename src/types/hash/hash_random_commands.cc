@@ -5,7 +5,7 @@
 #include "base/random_choice.h"
 #include "base/rng.h"
 #include "command/context.h"
-#include "command/yielder.h"
+#include "command/yield/yielder.h"
 #include "resp/errors.h"
 #include "types/hash/hash_access.h"
 #include "types/hash/hash_commands.h"

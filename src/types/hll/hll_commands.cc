@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "command/command_registry.h"
+#include "command/spec/command_registry.h"
 #include "types/hll/hll_access.h"
 
 namespace torc {

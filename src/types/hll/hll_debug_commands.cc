@@ -5,7 +5,7 @@
 #include <string>
 
 #include "base/text.h"
-#include "command/command_registry.h"
+#include "command/spec/command_registry.h"
 #include "resp/errors.h"
 #include "types/hll/hll_access.h"
 #include "types/hll/hll_commands.h"

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "command/value_type.h"
-#include "command/yielder.h"
+#include "command/yield/yielder.h"
 #include "types/json/json_access.h"
 #include "types/json/json_commands.h"
 #include "types/json/json_parser.h"

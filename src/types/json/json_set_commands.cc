@@ -6,7 +6,7 @@
 #include <deque>
 #include <vector>
 
-#include "command/yielder.h"
+#include "command/yield/yielder.h"
 #include "types/json/json_builder.h"
 #include "types/json/json_commands.h"
 #include "types/json/json_edit.h"

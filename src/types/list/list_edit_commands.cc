@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "command/working_copy.h"
-#include "command/yielder.h"
+#include "command/yield/working_copy.h"
+#include "command/yield/yielder.h"
 #include "resp/errors.h"
 #include "types/list/list_access.h"
 #include "types/list/list_commands.h"

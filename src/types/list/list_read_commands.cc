@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "command/reply_room.h"
-#include "command/yielder.h"
+#include "command/yield/yielder.h"
 #include "resp/errors.h"
 #include "types/list/list_access.h"
 #include "types/list/list_commands.h"

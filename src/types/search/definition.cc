@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/text.h"
-#include "command/arg_cursor.h"
+#include "command/spec/arg_cursor.h"
 #include "types/search/quoted.h"
 #include "types/search/text/analyzer.h"
 

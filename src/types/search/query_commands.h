@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "command/acl/acl_user.h"
+#include "command/users/acl_user.h"
 #include "types/search/index/selection_run.h"
 #include "types/search/indexes.h"
 #include "types/search/run/query_job.h"

@@ -2,7 +2,7 @@
 
 #include <cstddef>
 
-#include "command/arg_cursor.h"
+#include "command/spec/arg_cursor.h"
 
 namespace torc {
 

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/pace.h"
-#include "command/arg_cursor.h"
+#include "command/spec/arg_cursor.h"
 #include "torc/env.h"
 #include "torc/status.h"
 #include "types/search/query/query.h"

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "command/arg_cursor.h"
+#include "command/spec/arg_cursor.h"
 #include "ds/partition_set.h"
 
 namespace torc {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "command/context.h"
-#include "command/yielder.h"
+#include "command/yield/yielder.h"
 #include "resp/errors.h"
 #include "types/set/set_access.h"
 #include "types/set/set_commands.h"

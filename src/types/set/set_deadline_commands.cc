@@ -7,9 +7,9 @@
 #include <utility>
 #include <vector>
 
-#include "command/command_registry.h"
 #include "command/context.h"
 #include "command/expiry_args.h"
+#include "command/spec/command_registry.h"
 #include "command/value_type.h"
 #include "resp/errors.h"
 #include "types/hash/hash.h"

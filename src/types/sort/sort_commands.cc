@@ -9,7 +9,7 @@
 
 #include "command/acl/access.h"
 #include "command/context.h"
-#include "command/yielder.h"
+#include "command/yield/yielder.h"
 #include "resp/errors.h"
 #include "store/private_value.h"
 #include "types/list/list.h"

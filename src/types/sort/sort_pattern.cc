@@ -68,7 +68,7 @@ std::optional<std::string> SortPattern::Lookup(CommandContext& context, std::str
   } else if (entry != nullptr && entry->type() == ValueType::kString) {
     text = StringView(*entry).text();
   }
-  if (is_cold && IsPressedForMemory(context.services)) tier->Unload(db, ref);
+  if (is_cold && context.services.eviction->budget().IsFarExceeded()) tier->Unload(db, ref);
   return text;
 }
 

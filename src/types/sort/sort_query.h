@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/pace.h"
-#include "command/arg_cursor.h"
+#include "command/spec/arg_cursor.h"
 #include "types/sort/sort_pattern.h"
 #include "types/sort/sort_texts.h"
 

@@ -2,8 +2,8 @@
 
 #include <vector>
 
-#include "command/working_copy.h"
-#include "command/yielder.h"
+#include "command/yield/working_copy.h"
+#include "command/yield/yielder.h"
 #include "resp/errors.h"
 #include "types/stream/stream_access.h"
 #include "types/stream/stream_commands.h"

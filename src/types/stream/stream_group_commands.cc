@@ -3,8 +3,8 @@
 #include <string>
 
 #include "command/told_version.h"
-#include "command/working_copy.h"
-#include "command/yielder.h"
+#include "command/yield/working_copy.h"
+#include "command/yield/yielder.h"
 #include "resp/errors.h"
 #include "types/stream/stream_access.h"
 #include "types/stream/stream_commands.h"

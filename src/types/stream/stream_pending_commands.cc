@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "command/yielder.h"
+#include "command/yield/yielder.h"
 #include "resp/errors.h"
 #include "types/stream/stream_access.h"
 #include "types/stream/stream_commands.h"

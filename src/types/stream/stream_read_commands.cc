@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "command/blocked_command.h"
 #include "command/blocking.h"
+#include "command/session/blocked_command.h"
 #include "resp/errors.h"
 #include "types/stream/stream_access.h"
 #include "types/stream/stream_commands.h"

@@ -166,7 +166,7 @@ WritableString WriteString(CommandContext& context, const KeyRef& key);
 // The same for commands that go on with ResizeString (CommandContext::WritePart).
 WritableString WriteStringPart(CommandContext& context, const KeyRef& key);
 // To be called before ResizeString where that may be asked for much: if many bytes would be copied,
-// they are now, and others run meanwhile (command/yielder.h). The place may be another then.
+// they are now, and others run meanwhile (command/yield/yielder.h). The place may be another then.
 void MakeRoomInSlices(CommandContext& context, WritableString* string, size_t size_bytes);
 // As Pace counts, for a step of so many bytes: what copying them takes, to pages that are new.
 inline constexpr size_t kCopyStepBytes = size_t{32} << 10;

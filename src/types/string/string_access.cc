@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "command/pool/pool_writes.h"
 #include "command/value_type.h"
-#include "command/yielder.h"
+#include "command/yield/yielder.h"
 #include "resp/errors.h"
 #include "store/private_value.h"
 

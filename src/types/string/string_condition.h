@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "command/arg_cursor.h"
+#include "command/spec/arg_cursor.h"
 #include "store/entry.h"
 
 namespace torc {

@@ -6,7 +6,7 @@
 
 #include "command/context.h"
 #include "command/pool/fill_read.h"
-#include "command/yielder.h"
+#include "command/yield/yielder.h"
 #include "resp/errors.h"
 #include "types/string/key_walk.h"
 #include "types/string/lcs.h"

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "command/value_type.h"
-#include "command/yielder.h"
+#include "command/yield/yielder.h"
 #include "store/private_value.h"
 #include "types/suggestions/suggestions_type.h"
 

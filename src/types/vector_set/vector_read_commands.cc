@@ -6,7 +6,7 @@
 
 #include "base/hash.h"
 #include "base/random_choice.h"
-#include "command/yielder.h"
+#include "command/yield/yielder.h"
 #include "types/vector_set/vector_set_access.h"
 #include "types/vector_set/vector_set_commands.h"
 

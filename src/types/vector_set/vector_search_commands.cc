@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "command/yielder.h"
+#include "command/yield/yielder.h"
 #include "types/vector_set/vector_filter.h"
 #include "types/vector_set/vector_set_access.h"
 #include "types/vector_set/vector_set_commands.h"

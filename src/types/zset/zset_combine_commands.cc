@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "command/yielder.h"
+#include "command/yield/yielder.h"
 #include "resp/errors.h"
 #include "types/zset/zset_access.h"
 #include "types/zset/zset_combine.h"

@@ -11,7 +11,7 @@
 #include "base/random_choice.h"
 #include "base/text.h"
 #include "command/scan_args.h"
-#include "command/yielder.h"
+#include "command/yield/yielder.h"
 #include "resp/double_text.h"
 #include "resp/errors.h"
 #include "types/zset/zset_access.h"

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "command/reply_room.h"
-#include "command/yielder.h"
+#include "command/yield/yielder.h"
 #include "resp/errors.h"
 #include "types/zset/zset_access.h"
 #include "types/zset/zset_commands.h"

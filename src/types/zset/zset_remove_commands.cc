@@ -1,7 +1,7 @@
 // ZREMRANGEBYRANK, ZREMRANGEBYSCORE, ZREMRANGEBYLEX.
 
-#include "command/working_copy.h"
-#include "command/yielder.h"
+#include "command/yield/working_copy.h"
+#include "command/yield/yielder.h"
 #include "resp/errors.h"
 #include "types/zset/zset_access.h"
 #include "types/zset/zset_commands.h"

@@ -9,7 +9,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
-#include "command/acl/acl_users.h"
+#include "command/users/acl_users.h"
 #include "engine/all_rooms.h"
 
 namespace torc {

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/rng.h"
-#include "command/key_extraction.h"
+#include "command/spec/key_extraction.h"
 #include "support/call_words.h"
 #include "support/engine_harness.h"
 #include "support/random_call.h"

@@ -4,8 +4,8 @@
 #include <string_view>
 #include <vector>
 
+#include "command/observers/process_totals.h"
 #include "command/pubsub.h"
-#include "command/stats/process_totals.h"
 #include "support/engine_harness.h"
 
 namespace torc {

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "command/tracking.h"
+#include "command/observers/tracking.h"
 #include "support/engine_harness.h"
 
 namespace torc {

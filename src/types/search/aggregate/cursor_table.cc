@@ -11,7 +11,7 @@
 
 #include "base/rng.h"
 #include "base/text.h"
-#include "command/arg_cursor.h"
+#include "command/spec/arg_cursor.h"
 #include "types/search/aggregate/result_rows.h"
 
 namespace torc {

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string_view>
 
-#include "command/arg_cursor.h"
+#include "command/spec/arg_cursor.h"
 #include "types/search/search_call.h"
 
 namespace torc {

@@ -15,7 +15,7 @@
 #include <string_view>
 #include <vector>
 
-#include "command/arg_cursor.h"
+#include "command/spec/arg_cursor.h"
 #include "types/search/aggregate/pipeline_row.h"
 #include "types/search/search_call.h"
 

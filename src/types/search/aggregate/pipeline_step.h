@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/pace.h"
-#include "command/arg_cursor.h"
+#include "command/spec/arg_cursor.h"
 #include "types/search/aggregate/expression.h"
 #include "types/search/aggregate/pipeline_columns.h"
 #include "types/search/aggregate/row_sorter.h"

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "base/pace.h"
-#include "command/arg_cursor.h"
+#include "command/spec/arg_cursor.h"
 #include "types/search/aggregate/pipeline_columns.h"
 #include "types/search/aggregate/pipeline_row.h"
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/ids.h"
+#include "command/long_calls.h"
 #include "command/tier/readiness.h"
 
 namespace torc {
@@ -36,7 +37,6 @@ void QueryJob::Begin(std::unique_ptr<Fiber> fiber, Body body) {
 QueryJob::State QueryJob::RunSlice(int64_t slice_us) {
   // So much work between two looks at the clock, at most and for each microsecond of the slice.
   constexpr int64_t kUnitsMax = 1000;
-  constexpr int64_t kUnitsPerUs = 4;
   if (has_returned_) return state_;
   if (has_paused_) {
     last_run_ns_ = clock_->MonoNs();

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "base/buffer.h"
-#include "command/arg_cursor.h"
+#include "command/spec/arg_cursor.h"
 #include "command/yield/fiber.h"
 #include "torc/env.h"
 #include "types/search/call_scope.h"
