@@ -10,6 +10,8 @@
 #include <span>
 #include <string_view>
 
+#include "torc/cluster_spec.h"
+
 namespace torc {
 
 // Redis's command groups, as COMMAND DOCS names them.
@@ -88,6 +90,32 @@ enum CommandFlag : uint32_t {
   kOwnSession = 1U << 30,
   // In a cluster another command stands behind its options, and runs in its place.
   kQuorumPrefix = 1U << 31,
+};
+
+// What the server must know of a command beside Redis's flags. A subcommand has its container's as well.
+enum CommandTrait : uint32_t {
+  kSelectsDatabase = 1U << 0,  // its first argument
+  kEndsWatches = 1U << 1,
+  kAuthenticates = 1U << 2,
+  kPausesClients = 1U << 3,
+  kEndsPause = 1U << 4,
+  kProbesHealth = 1U << 5,    // it fails, as writes do, while the disk does
+  kKeepsCaching = 1U << 6,    // CLIENT CACHING holds for the command after it
+  kHasSecrets = 1U << 7,      // among its arguments
+  kReadsNoValue = 1U << 8,    // of the key that it names
+  kTouchesKeys = 1U << 9,     // it moves their access clocks without reading their values
+  kDisturbsAll = 1U << 10,    // it waits for the end of a command that has yielded
+  kMayLeaveItems = 1U << 11,  // a blocking command that may wait although its key exists
+  // --- Scripts
+  kRunsText = 1U << 12,
+  kRunsDigest = 1U << 13,
+  kRunsFunction = 1U << 14,
+  kLoadsScript = 1U << 15,
+  // --- In a cluster
+  kAnswersNodes = 1U << 16,     // another node may ask for its reply
+  kShowsMetadata = 1U << 17,    // nodes compare their replies to see whether a change has spread
+  kReloadsMetadata = 1U << 18,  // at its client's node, under the cluster's lock
+  kStartsAnywhere = 1U << 19,   // with the cursor 0, whichever node leads its slot
 };
 
 // ACL categories a spec declares itself; the others follow from flags (see AclCategories).
@@ -224,6 +252,9 @@ using KeyUseOfCall = uint16_t (*)(std::span<const std::string_view> argv);
 // string 64 bytes that it has room for count as one element.
 using WorkOfCall = uint64_t (*)(std::span<const std::string_view> argv, uint64_t element_count);
 
+// The argument that names the database into which a call puts its last key; empty if none does.
+using TargetDbOfCall = std::string_view (*)(std::span<const std::string_view> argv);
+
 struct CommandSpec {
   std::string_view name = {};    // lower case; of a subcommand: its own word only
   std::string_view parent = {};  // of a subcommand: the container's name
@@ -247,6 +278,25 @@ struct CommandSpec {
   std::string_view tips = {};  // comma-separated, upper case: "REQUEST_POLICY:MULTI_SHARD"
   std::string_view deprecated_since = {};
   std::string_view replaced_by = {};
+  uint32_t traits = 0;
+  uint8_t timeout_at = 0;  // with kBlocking: the argument with its seconds. 0: the last
+  TargetDbOfCall target_db = nullptr;
+  Fanout fanout = Fanout::kUsual;
+  AvailableSpec available = {};
 };
+
+// These complete a spec that a function has made.
+constexpr CommandSpec With(CommandTrait trait, CommandSpec spec) {
+  spec.traits |= trait;
+  return spec;
+}
+constexpr CommandSpec With(Fanout fanout, CommandSpec spec) {
+  spec.fanout = fanout;
+  return spec;
+}
+constexpr CommandSpec With(const AvailableSpec& available, CommandSpec spec) {
+  spec.available = available;
+  return spec;
+}
 
 }  // namespace torc

@@ -11,7 +11,7 @@ namespace {
 // Without its keys in sight, what a command may do to all of them.
 bool TouchesAnything(const Command& command) {
   if (command.spec.group == Group::kScripting) return true;
-  if (command.full_name == "shutdown" || command.own_name() == "debug") return true;
+  if (command.Has(kDisturbsAll)) return true;
   const bool names_keys = command.spec.keys[0].begin != KeySpec::Begin::kNone;
   return command.Has(kWrite) && (!names_keys || command.Has(kAllPartitions));
 }

@@ -57,8 +57,7 @@ size_t UserQuotas::Run(CommandBatch* batch,
 
 size_t UserQuotas::Admit(Connection& connection, const Command* first, size_t count) {
   // Whoever is about to name another user is not held to the limits of the default one.
-  const bool names_user =
-      first != nullptr && (first->full_name == "auth" || first->full_name == "hello");
+  const bool names_user = first != nullptr && first->Has(kAuthenticates);
   Session& session = connection.session();
   if (names_user && session.commands == 0) return 1;
   const UserLimits* const limits = Seat(connection);

@@ -17,6 +17,12 @@ class CommandContext;
 inline bool RunsScript(const Command& command) {
   return command.spec.group == Group::kScripting && command.container == nullptr;
 }
+// EVALSHA for EVAL and the other way round; likewise for their read-only forms.
+inline const Command& OtherFormOf(const CommandRegistry& commands, const Command& script) {
+  const bool reads = script.Has(kReadonly);
+  if (script.Has(kRunsText)) return *commands.FindOwn(reads ? "evalsha_ro" : "evalsha");
+  return *commands.FindOwn(reads ? "eval_ro" : "eval");
+}
 // For a call that is not coordinated: whether it is a script of a client of standalone-port, on this
 // node or another. It runs at the leader of its declared keys, and is coordinated if it needs more.
 inline bool IsTriedInSlot(const Session& session, const Command& command) {

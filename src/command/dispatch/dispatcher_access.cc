@@ -7,6 +7,7 @@
 #include "base/digest.h"
 #include "base/text.h"
 #include "command/acl/access.h"
+#include "command/cluster/script_calls.h"
 #include "command/dispatch/dispatcher.h"
 
 namespace torc {
@@ -38,10 +39,8 @@ std::string RefusalAtExec(const AclVerdict& verdict) {
 AclVerdict CheckCall(const Services& services, const Session& session, const Command& command,
                      Argv argv) {
   const AclVerdict verdict = CheckAccess(session, command, argv);
-  const bool is_eval = command.full_name == "eval" || command.full_name == "eval_ro";
-  if (verdict.allowed() || session.forward_round == 0 || !is_eval) return verdict;
-  const Command& by_digest =
-      *services.process->commands->FindOwn(command.full_name == "eval" ? "evalsha" : "evalsha_ro");
+  if (verdict.allowed() || session.forward_round == 0 || !command.Has(kRunsText)) return verdict;
+  const Command& by_digest = OtherFormOf(*services.process->commands, command);
   const auto digest = Sha1Hex(argv[1]);
   std::vector<std::string_view> words(argv.begin(), argv.end());
   words[1] = {digest.data(), digest.size()};
@@ -54,7 +53,7 @@ bool Dispatcher::Permit(Session& session, const Command& command, Argv argv, Rep
   const AclVerdict verdict = CheckCall(*services_, session, command, argv);
   const bool queued = session.transaction != nullptr;
   if (verdict.allowed()) {
-    if (queued && command.spec.name == "select") {
+    if (queued && command.Has(kSelectsDatabase)) {
       if (const auto db = ParseInt64(argv[1])) {
         session.transaction->selected = DbIndex(static_cast<uint32_t>(*db));
       }

@@ -61,7 +61,7 @@ std::string_view RefusalOfGate(const Services& services, const Session& session,
   const CommandGate& gate = services.process->gate;
   if (!gate.busy.empty() && !command.Has(kAllowBusy)) return gate.busy;
   const bool writes = (flags & kWrite) != 0;
-  if (writes || command.full_name == "ping") {
+  if (writes || command.Has(kProbesHealth)) {
     if (!gate.snapshot_failure.empty()) return gate.snapshot_failure;
     if (!gate.log_failure.empty()) return gate.log_failure;
   }
@@ -299,7 +299,7 @@ WaitCause Dispatcher::CauseToWait(const Session& session, const Command& command
   const PauseState& pause = services_->process->pause;
   const bool paused = pause.mode != PauseMode::kNone && pause.ActiveAt(now);
   if (session.internal || (!paused && !services_->process->gate.writes_wait)) return kNone;
-  if (command.full_name == "client|unpause") return kNone;  // or nobody could end it
+  if (command.Has(kEndsPause)) return kNone;  // or nobody could end it
   const uint32_t flags = CallFlags(*services_, session, command, argv);
   if (paused && (pause.mode == PauseMode::kAll || (flags & (kWrite | kMayReplicate)) != 0))
     return kPause;

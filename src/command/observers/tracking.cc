@@ -31,8 +31,7 @@ TrackingTable::~TrackingTable() {
 }
 
 void EndCaching(Session& session, const Command& command) {
-  const bool client = command.container != nullptr && command.container->spec.name == "client";
-  if (!client && session.transaction == nullptr) {
+  if (!command.Has(kKeepsCaching) && session.transaction == nullptr) {
     session.tracking->caching = TrackingMode::Caching::kUnsaid;
   }
 }

@@ -208,6 +208,8 @@ void CommandRegistry::Add(const CommandSpec& spec, Handler handler, FlagsOfCall 
   TORC_CHECK(FindSub(*container, spec.name) == nullptr, "a subcommand is registered once");
   command.full_name = std::string(spec.parent) + "|" + std::string(spec.name);
   command.container = container;
+  command.spec.traits |= container->spec.traits;
+  if (command.Is(Fanout::kUsual)) command.spec.fanout = container->spec.fanout;
   container->subcommands.push_back(&command);
 }
 

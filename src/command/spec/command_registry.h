@@ -82,6 +82,9 @@ struct Command {
   std::vector<const Command*> subcommands;
 
   bool Has(CommandFlag flag) const { return (spec.flags & flag) != 0; }
+  bool Has(CommandTrait trait) const { return (spec.traits & trait) != 0; }
+  bool Is(Fanout fanout) const { return spec.fanout == fanout; }
+  bool Flushes() const { return Is(Fanout::kFlushDatabase) || Is(Fanout::kFlushAll); }
   // Whether a call of so many words, its name included, is one.
   bool ArityFits(size_t argc) const {
     const int arity = spec.arity.value;

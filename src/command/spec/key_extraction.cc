@@ -90,7 +90,7 @@ std::optional<std::vector<KeyArgument>> KeysOf(const Command& command, Argv argv
       if (at != 0) out.push_back({at, spec.use});
       continue;
     }
-    if (spec.begin == KeySpec::Begin::kKeyword && command.spec.name == "migrate") {
+    if (spec.begin == KeySpec::Begin::kKeyword && command.spec.fanout == Fanout::kMigrate) {
       return KeysOfMigrate(command.spec, argv);
     }
     if (MayRepeat(spec)) {
@@ -114,12 +114,8 @@ std::optional<std::vector<KeyArgument>> KeysOf(const Command& command, Argv argv
 }
 
 DbIndex TargetDb(DbIndex db, const Command& command, Argv argv) {
-  std::string_view text;
-  if (command.full_name == "move") text = argv[2];
-  for (size_t i = 3; command.full_name == "copy" && i + 1 < argv.size(); ++i) {
-    if (EqualsIgnoreCase(argv[i], "DB")) text = argv[i + 1];
-  }
-  const std::optional<int64_t> index = ParseInt64(text);
+  if (command.spec.target_db == nullptr) return db;
+  const std::optional<int64_t> index = ParseInt64(command.spec.target_db(argv));
   return index && *index >= 0 && *index <= INT32_MAX ? DbIndex(static_cast<uint32_t>(*index)) : db;
 }
 

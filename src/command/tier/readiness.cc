@@ -54,8 +54,7 @@ void ForEachNamedKey(const Services& services, const Session& session, const Com
     }
     return;
   }
-  if (command.spec.keys[0].begin == KeySpec::Begin::kNone || command.full_name == "object|tier")
-    return;
+  if (command.spec.keys[0].begin == KeySpec::Begin::kNone || command.Has(kReadsNoValue)) return;
   const auto keys = KeysOf(command, argv);
   if (!keys) return;  // it will answer an error
   const DbIndex target = TargetDb(session.db, command, argv);
@@ -283,7 +282,7 @@ bool AwaitsKeysOfBatch(const Services& services, DbIndex db, const RequestBatch&
     const Argv argv = batch.Args(request);
     const Command* const command = services.process->commands->FindOwn(argv[0]);
     if (command == nullptr || !command->ArityFits(argv.size())) continue;
-    if (command->full_name == "select")
+    if (command->Has(kSelectsDatabase))
       session.db = DbIndex(static_cast<uint32_t>(ParseUint64(argv[1]).value_or(0)));
     wanted.Add(session, *command, argv);
   }

@@ -58,9 +58,10 @@ void Load(CommandContext& context, ArgCursor /*args*/) {
   context.reply.Ok();
 }
 constexpr CommandSpec LoadSpec() {
-  CommandSpec spec = ChangesUsers(
+  CommandSpec spec = ChangesUsers(With(
+      kReloadsMetadata,
       AclSpec("load", Exactly(2), kAdmin, "", "O(N) with N the number of users and connections",
-              "Takes the users of the ACL file, and closes the connections of all others."));
+              "Takes the users of the ACL file, and closes the connections of all others.")));
   spec.tips = {};
   return spec;
 }

@@ -75,8 +75,9 @@ void Usage(CommandContext& context, ArgCursor /*args*/) {
   }
 }
 constexpr CommandSpec kUsage =
-    AclSpec("usage", Exactly(2), kAdmin, "", "O(N) with N the number of users and connections",
-            "Shows each user's connections, commands and bytes.");
+    With(Fanout::kUsage,
+         AclSpec("usage", Exactly(2), kAdmin, "", "O(N) with N the number of users and connections",
+                 "Shows each user's connections, commands and bytes."));
 
 // Redis knows no rules for databases: they are shown where there are any.
 size_t FieldsOf(const AclSelector& selector) {
@@ -122,9 +123,10 @@ void GetUser(CommandContext& context, ArgCursor args) {
   reply.Bulk(limits);
 }
 constexpr CommandSpec kGetUser =
-    AclSpec("getuser", Exactly(3), kAdmin, "username",
-            "O(N) with N the number of passwords, command rules and patterns of the user",
-            "Shows what a user is and may do.");
+    With(kShowsMetadata,
+         AclSpec("getuser", Exactly(3), kAdmin, "username",
+                 "O(N) with N the number of passwords, command rules and patterns of the user",
+                 "Shows what a user is and may do."));
 
 std::string ChannelsOf(const AclUser& user) {
   std::string channels;
@@ -160,8 +162,9 @@ void SetUser(CommandContext& context, ArgCursor args) {
   context.reply.Ok();
 }
 constexpr CommandSpec kSetUser = ChangesUsers(
-    AclSpec("setuser", AtLeast(3), kAdmin, "username [rule [rule ...]]",
-            "O(N) with N the number of rules", "Makes a user, or changes it, by rules."));
+    With(Fanout::kSetUser,
+         AclSpec("setuser", AtLeast(3), kAdmin, "username [rule [rule ...]]",
+                 "O(N) with N the number of rules", "Makes a user, or changes it, by rules.")));
 
 void DelUser(CommandContext& context, ArgCursor args) {
   RedactAll(context);
@@ -182,10 +185,10 @@ void DelUser(CommandContext& context, ArgCursor args) {
   }
   context.reply.Integer(removed);
 }
-constexpr CommandSpec kDelUser =
-    ChangesUsers(AclSpec("deluser", AtLeast(3), kAdmin, "username [username ...]",
-                         "O(N) with N the number of users removed and of connections",
-                         "Removes users and closes their connections."));
+constexpr CommandSpec kDelUser = ChangesUsers(
+    With(Fanout::kDeleteUsers, AclSpec("deluser", AtLeast(3), kAdmin, "username [username ...]",
+                                       "O(N) with N the number of users removed and of connections",
+                                       "Removes users and closes their connections.")));
 
 constexpr CommandSpec kAcl = {.name = "acl",
                               .arity = AtLeast(2),
@@ -193,7 +196,8 @@ constexpr CommandSpec kAcl = {.name = "acl",
                               .since = "6.0.0",
                               .help_since = "6.0.0",
                               .complexity = "Depends on the subcommand.",
-                              .summary = "Shows and changes users and what they may do."};
+                              .summary = "Shows and changes users and what they may do.",
+                              .traits = kHasSecrets};
 
 }  // namespace
 

@@ -74,7 +74,8 @@ constexpr CommandSpec kSlowlogGet = {
     .syntax = "[count]",
     .complexity = "O(N) with N the number of entries answered",
     .summary = "Returns the newest entries: number, time, microseconds, arguments, client.",
-    .tips = "REQUEST_POLICY:ALL_NODES,NONDETERMINISTIC_OUTPUT"};
+    .tips = "REQUEST_POLICY:ALL_NODES,NONDETERMINISTIC_OUTPUT",
+    .fanout = Fanout::kNewestEntries};
 
 void SlowlogLen(CommandContext& context, ArgCursor /*args*/) {
   ReplyLength(context, &Services::slowlog);
@@ -89,7 +90,8 @@ constexpr CommandSpec kSlowlogLen = {
     .flags = kAdmin | kLoading | kStale,
     .complexity = "O(1)",
     .summary = "Returns how many entries there are.",
-    .tips = "REQUEST_POLICY:ALL_NODES,RESPONSE_POLICY:AGG_SUM,NONDETERMINISTIC_OUTPUT"};
+    .tips = "REQUEST_POLICY:ALL_NODES,RESPONSE_POLICY:AGG_SUM,NONDETERMINISTIC_OUTPUT",
+    .fanout = Fanout::kAnywhere};
 
 void SlowlogReset(CommandContext& context, ArgCursor /*args*/) {
   Reset(context, &Services::slowlog);
@@ -104,7 +106,8 @@ constexpr CommandSpec kSlowlogReset = {
     .flags = kAdmin | kLoading | kStale,
     .complexity = "O(N) with N the number of entries",
     .summary = "Forgets all entries.",
-    .tips = "REQUEST_POLICY:ALL_NODES,RESPONSE_POLICY:ALL_SUCCEEDED"};
+    .tips = "REQUEST_POLICY:ALL_NODES,RESPONSE_POLICY:ALL_SUCCEEDED",
+    .fanout = Fanout::kEverywhere};
 
 constexpr CommandSpec kCommandlog = {.name = "commandlog",
                                      .arity = AtLeast(2),

@@ -94,7 +94,9 @@ constexpr CommandSpec kConfigSet = {.name = "set",
                                     .syntax = "parameter value [parameter value ...]",
                                     .complexity = "O(N) with N the number of settings given",
                                     .summary = "Changes settings: all that are given, or none.",
-                                    .tips = kOnAllNodes};
+                                    .tips = kOnAllNodes,
+                                    .traits = kHasSecrets,
+                                    .fanout = Fanout::kSetConfig};
 
 void ConfigRewrite(CommandContext& context, ArgCursor /*args*/) {
   ServerControl* server = context.services.process->server;
@@ -114,7 +116,8 @@ constexpr CommandSpec kConfigRewrite = {
     .flags = kConfigFlags,
     .complexity = "O(N) with N the number of settings",
     .summary = "Writes the settings that hold now into the configuration file.",
-    .tips = kOnAllNodes};
+    .tips = kOnAllNodes,
+    .fanout = Fanout::kEverywhere};
 
 void ConfigResetstat(CommandContext& context, ArgCursor /*args*/) {
   for (Services* shard : context.services.process->shards) shard->stats->Reset();
@@ -139,7 +142,8 @@ constexpr CommandSpec kConfigResetstat = {
     .flags = kConfigFlags,
     .complexity = "O(1)",
     .summary = "Lets the counters that INFO shows begin at zero.",
-    .tips = kOnAllNodes};
+    .tips = kOnAllNodes,
+    .fanout = Fanout::kEverywhere};
 
 }  // namespace
 

@@ -34,7 +34,8 @@ constexpr CommandSpec kDbsize = {.name = "dbsize",
                                  .acl = kAclKeyspace,
                                  .complexity = "O(1)",
                                  .summary = "Returns how many keys the database has.",
-                                 .tips = "REQUEST_POLICY:ALL_SHARDS,RESPONSE_POLICY:AGG_SUM"};
+                                 .tips = "REQUEST_POLICY:ALL_SHARDS,RESPONSE_POLICY:AGG_SUM",
+                                 .fanout = Fanout::kCountKeys};
 
 // How to free what is flushed, from the one optional argument; replies the error if it is another.
 std::optional<Keyspace::FlushMode> ParseFlushMode(CommandContext& context, ArgCursor args) {
@@ -73,7 +74,8 @@ constexpr CommandSpec kFlushdb = {.name = "flushdb",
                                   .syntax = "[ASYNC | SYNC]",
                                   .complexity = "O(N) with N the keys of the database",
                                   .summary = "Deletes all keys of the database.",
-                                  .tips = kOnAllShards};
+                                  .tips = kOnAllShards,
+                                  .fanout = Fanout::kFlushDatabase};
 
 void Flushall(CommandContext& context, ArgCursor args) {
   const auto mode = ParseFlushMode(context, args);
@@ -104,7 +106,8 @@ constexpr CommandSpec kFlushall = {.name = "flushall",
                                    .syntax = "[ASYNC | SYNC]",
                                    .complexity = "O(N) with N the keys of all databases",
                                    .summary = "Deletes all keys of all databases.",
-                                   .tips = kOnAllShards};
+                                   .tips = kOnAllShards,
+                                   .fanout = Fanout::kFlushAll};
 
 // The number of a database; latches `not_a_number` or the range error.
 int64_t DatabaseNumber(ArgCursor& args, int64_t count, std::string_view not_a_number) {
@@ -145,7 +148,8 @@ constexpr CommandSpec kSwapdb = {.name = "swapdb",
                                  .acl = kAclKeyspace | kAclDangerous,
                                  .syntax = "index1 index2",
                                  .complexity = "O(1)",
-                                 .summary = "Exchanges the content of two databases."};
+                                 .summary = "Exchanges the content of two databases.",
+                                 .fanout = Fanout::kSwapDatabases};
 
 }  // namespace
 

@@ -231,7 +231,8 @@ constexpr CommandSpec kDebug = {
     .flags = kAdmin | kNoScript | kLoading | kStale | kProtected | kSystemCommand,
     .syntax = "subcommand [arg [arg ...]]",
     .complexity = "Depends on the subcommand.",
-    .summary = "Looks inside the server, for tests."};
+    .summary = "Looks inside the server, for tests.",
+    .traits = kDisturbsAll};
 
 }  // namespace
 

@@ -181,7 +181,8 @@ constexpr CommandSpec kHotkeysStart = {
         "[SLOTS count slot...]",
     .complexity = "O(1)",
     .summary = "Begins to note which keys take the most time, network and memory.",
-    .tips = "REQUEST_POLICY:SPECIAL"};
+    .tips = "REQUEST_POLICY:SPECIAL",
+    .fanout = Fanout::kChangeHotKeys};
 
 void HotkeysStop(CommandContext& context, ArgCursor /*args*/) {
   bool any = false;
@@ -202,7 +203,8 @@ constexpr CommandSpec kHotkeysStop = {.name = "stop",
                                       .flags = kAdmin | kNoScript,
                                       .complexity = "O(1)",
                                       .summary = "Ends it; what was found stays.",
-                                      .tips = "REQUEST_POLICY:SPECIAL"};
+                                      .tips = "REQUEST_POLICY:SPECIAL",
+                                      .fanout = Fanout::kChangeHotKeys};
 
 void HotkeysReset(CommandContext& context, ArgCursor /*args*/) {
   for (auto* state : AllStates(context.services)) {
@@ -222,7 +224,8 @@ constexpr CommandSpec kHotkeysReset = {.name = "reset",
                                        .flags = kAdmin | kNoScript,
                                        .complexity = "O(1)",
                                        .summary = "Forgets what was found.",
-                                       .tips = "REQUEST_POLICY:SPECIAL"};
+                                       .tips = "REQUEST_POLICY:SPECIAL",
+                                       .fanout = Fanout::kChangeHotKeys};
 
 void Figure(ReplyWriter& reply, std::string_view name, int64_t value) {
   reply.Bulk(name);
@@ -309,7 +312,8 @@ constexpr CommandSpec kHotkeysGet = {
     .flags = kAdmin | kNoScript,
     .complexity = "O(K) with K the keys answered",
     .summary = "Returns the keys that took the most time and network.",
-    .tips = "NONDETERMINISTIC_OUTPUT,REQUEST_POLICY:SPECIAL,RESPONSE_POLICY:SPECIAL"};
+    .tips = "NONDETERMINISTIC_OUTPUT,REQUEST_POLICY:SPECIAL,RESPONSE_POLICY:SPECIAL",
+    .fanout = Fanout::kHotKeys};
 
 // One line a key; names stay out of it where they would break the line.
 void WriteItems(InfoWriter& out, std::string_view metric, const Items& items) {

@@ -74,7 +74,8 @@ constexpr CommandSpec kLatencyHistogram = {
     .syntax = "[command [command ...]]",
     .complexity = "O(N) with N the number of commands asked for",
     .summary = "Returns how many calls of a command took up to 1, 2, 4, 8, … microseconds.",
-    .tips = kLatencyTips};
+    .tips = kLatencyTips,
+    .fanout = Fanout::kHistograms};
 
 void LatencyLatest(CommandContext& context, ArgCursor /*args*/) {
   const auto events = context.services.process->latency->All();

@@ -42,17 +42,17 @@ void MemoryUsage(CommandContext& context, ArgCursor args) {
   context.reply.Integer(static_cast<int64_t>(context.Owner(key).usage().EntryBytes(*found.entry)));
 }
 
-constexpr CommandSpec kMemoryUsage = {
-    .name = "usage",
-    .parent = "memory",
-    .arity = AtLeast(3),
-    .group = Group::kServer,
-    .since = "4.0.0",
-    .flags = kReadonly,
-    .keys = {OneKey(2, kKeyReadOnly)},
-    .syntax = "key [SAMPLES count]",
-    .complexity = "O(1)",
-    .summary = "Returns the bytes that a key and its value take."};
+constexpr CommandSpec kMemoryUsage = {.name = "usage",
+                                      .parent = "memory",
+                                      .arity = AtLeast(3),
+                                      .group = Group::kServer,
+                                      .since = "4.0.0",
+                                      .flags = kReadonly,
+                                      .keys = {OneKey(2, kKeyReadOnly)},
+                                      .syntax = "key [SAMPLES count]",
+                                      .complexity = "O(1)",
+                                      .summary = "Returns the bytes that a key and its value take.",
+                                      .available = {.reads_any_type = true}};
 
 void Number(ReplyWriter& reply, std::string_view name, size_t value) {
   reply.Bulk(name);

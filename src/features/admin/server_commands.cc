@@ -29,7 +29,8 @@ constexpr CommandSpec kInfo = {
     .syntax = "[section [section ...]]",
     .complexity = "O(1)",
     .summary = "Returns figures about the server, by sections.",
-    .tips = "NONDETERMINISTIC_OUTPUT,REQUEST_POLICY:ALL_SHARDS,RESPONSE_POLICY:SPECIAL"};
+    .tips = "NONDETERMINISTIC_OUTPUT,REQUEST_POLICY:ALL_SHARDS,RESPONSE_POLICY:SPECIAL",
+    .fanout = Fanout::kInfo};
 
 void Time(CommandContext& context, ArgCursor /*args*/) {
   // Time stands still while a script runs.
@@ -127,7 +128,8 @@ constexpr CommandSpec kShutdown = {
     .flags = kAdmin | kNoScript | kLoading | kStale | kNoMulti | kAllowBusy,
     .syntax = "[NOSAVE | SAVE] [NOW] [FORCE] [ABORT]",
     .complexity = "O(N) with N the number of keys, when saving",
-    .summary = "Stops the server in good order."};
+    .summary = "Stops the server in good order.",
+    .traits = kDisturbsAll};
 
 constexpr CommandSpec kModule = {.name = "module",
                                  .arity = AtLeast(2),

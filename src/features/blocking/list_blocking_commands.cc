@@ -53,10 +53,14 @@ constexpr CommandSpec ListPopSpec(std::string_view name, std::string_view summar
   spec.summary = summary;
   return spec;
 }
-constexpr CommandSpec kBlpop = ListPopSpec(
-    "blpop", "Takes the first element of the first list that has one, or waits for it.");
+constexpr CommandSpec kBlpop =
+    With(Fanout::kPopFirst,
+         ListPopSpec("blpop",
+                     "Takes the first element of the first list that has one, or waits for it."));
 constexpr CommandSpec kBrpop =
-    ListPopSpec("brpop", "Takes the last element of the first list that has one, or waits for it.");
+    With(Fanout::kPopFirst,
+         ListPopSpec("brpop",
+                     "Takes the last element of the first list that has one, or waits for it."));
 
 // Moves an element by the plain command, or waits for the source.
 void MoveOrWait(CommandContext& context, std::string_view source, std::string_view seconds,
@@ -98,7 +102,8 @@ constexpr CommandSpec kBlmove = {
              OneKey(2, kKeyReadWrite | kKeyInsert)},
     .syntax = "source destination <LEFT | RIGHT> <LEFT | RIGHT> timeout",
     .complexity = "O(1)",
-    .summary = "Moves an element from one list to another, or waits for it."};
+    .summary = "Moves an element from one list to another, or waits for it.",
+    .fanout = Fanout::kMoveElement};
 
 void Blmovem(CommandContext& context, ArgCursor args) {
   constexpr size_t kEnds = 4;  // the keys, and an end of each
@@ -133,7 +138,9 @@ constexpr CommandSpec kBlmovem = {
         "source destination <LEFT | RIGHT> <LEFT | RIGHT> timeout "
         "[<COUNT count | EXACTLY exactly> <OBO | BULK>]",
     .complexity = "O(N) with N the elements moved",
-    .summary = "Moves several elements from one list to another, or waits for them."};
+    .summary = "Moves several elements from one list to another, or waits for them.",
+    .traits = kMayLeaveItems,
+    .timeout_at = 5};
 
 void Brpoplpush(CommandContext& context, ArgCursor args) {
   const std::string_view source = args.Key();
@@ -154,7 +161,8 @@ constexpr CommandSpec kBrpoplpush = {
     .complexity = "O(1)",
     .summary = "Moves the last element of a list to the front of another, or waits for it.",
     .deprecated_since = "6.2.0",
-    .replaced_by = "`BLMOVE` with the `RIGHT` and `LEFT` arguments"};
+    .replaced_by = "`BLMOVE` with the `RIGHT` and `LEFT` arguments",
+    .fanout = Fanout::kMoveElement};
 
 void Blmpop(CommandContext& context, ArgCursor args) {
   PopSeveralOrWait(context, args, "lmpop", ValueType::kList);
@@ -170,7 +178,9 @@ constexpr CommandSpec kBlmpop = {
     .keys = {CountedKeys(2, kKeyReadWrite | kKeyAccess | kKeyDelete)},
     .syntax = "timeout numkeys key [key ...] <LEFT | RIGHT> [COUNT count]",
     .complexity = "O(N+M) with N the number of keys and M the number of elements taken",
-    .summary = "Takes elements of the first list that has some, or waits for them."};
+    .summary = "Takes elements of the first list that has some, or waits for them.",
+    .timeout_at = 1,
+    .fanout = Fanout::kPopFirst};
 
 }  // namespace
 

@@ -44,7 +44,8 @@ constexpr CommandSpec kClientUnblock = {
     .acl = kAclConnection,
     .syntax = "client-id [TIMEOUT | ERROR]",
     .complexity = "O(log N) with N the number of connections",
-    .summary = "Ends the wait of a client, as if its time were up or with an error."};
+    .summary = "Ends the wait of a client, as if its time were up or with an error.",
+    .fanout = Fanout::kAnywhere};
 
 }  // namespace
 

@@ -57,11 +57,18 @@ constexpr CommandSpec ZsetPopSpec(std::string_view name, std::string_view summar
   spec.summary = summary;
   return spec;
 }
-constexpr CommandSpec kBzpopmin = ZsetPopSpec(
-    "bzpopmin", "Takes the member with the lowest score of the first sorted set, or waits for it.");
-constexpr CommandSpec kBzpopmax = ZsetPopSpec(
-    "bzpopmax",
-    "Takes the member with the highest score of the first sorted set, or waits for it.");
+constexpr CommandSpec kBzpopmin = With(
+    AvailableSpec{.refusal = kPopsTwice},
+    With(Fanout::kPopFirst,
+         ZsetPopSpec(
+             "bzpopmin",
+             "Takes the member with the lowest score of the first sorted set, or waits for it.")));
+constexpr CommandSpec kBzpopmax = With(
+    AvailableSpec{.refusal = kPopsTwice},
+    With(Fanout::kPopFirst,
+         ZsetPopSpec(
+             "bzpopmax",
+             "Takes the member with the highest score of the first sorted set, or waits for it.")));
 
 void Bzmpop(CommandContext& context, ArgCursor args) {
   PopSeveralOrWait(context, args, "zmpop", ValueType::kSortedSet);
@@ -78,7 +85,10 @@ constexpr CommandSpec kBzmpop = {
     .syntax = "timeout numkeys key [key ...] <MIN | MAX> [COUNT count]",
     .complexity =
         "O(K) + O(M*log(N)) with K the number of keys, N of elements and M of those taken",
-    .summary = "Takes members of the first sorted set that has some, or waits for them."};
+    .summary = "Takes members of the first sorted set that has some, or waits for them.",
+    .timeout_at = 1,
+    .fanout = Fanout::kPopFirst,
+    .available = {.refusal = kPopsTwice}};
 
 }  // namespace
 

@@ -32,7 +32,10 @@ void SetConnectionMode(CommandContext& context, ArgCursor args) {
     return context.reply.Error(errors::kClusterDisabled);
   }
   if (!args.Done(context.reply)) return;
-  if (context.command.spec.name == "readonly") context.session.reads = {ReadCopies::kOne};
+  if (context.command.spec.name == "readonly") {
+    context.session.reads = {ReadCopies::kOne};
+    context.services.cluster->SessionOf(context.session).said_readonly = true;
+  }
   if (context.command.spec.name == "readwrite") context.session.reads = {};
   context.reply.Ok();
 }
@@ -108,7 +111,8 @@ constexpr CommandSpec kClusterSpec = {.name = "cluster",
                                       .group = Group::kCluster,
                                       .since = "3.0.0",
                                       .complexity = "Depends on the subcommand.",
-                                      .summary = "Shows the cluster and changes it."};
+                                      .summary = "Shows the cluster and changes it.",
+                                      .fanout = Fanout::kForClusterClients};
 
 constexpr CommandSpec Sub(std::string_view name, Arity arity, uint32_t flags,
                           std::string_view since, std::string_view syntax,

@@ -340,7 +340,8 @@ constexpr CommandSpec kClusterScan = {
     .syntax = "cursor [MATCH pattern] [COUNT count] [TYPE type] [SLOT slot]",
     .complexity = "O(N) with N the number of keys looked at",
     .summary = "Walks over the keys of the whole cluster in steps.",
-    .tips = "NONDETERMINISTIC_OUTPUT"};
+    .tips = "NONDETERMINISTIC_OUTPUT",
+    .traits = kStartsAnywhere};
 
 }  // namespace
 

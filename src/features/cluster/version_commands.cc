@@ -21,7 +21,8 @@ constexpr CommandSpec kGetVersions = {
     .keys = {OneKey(1, kKeyReadOnly | kKeyAccess)},
     .syntax = "key",
     .complexity = "O(N) with N the number of values, at most 15",
-    .summary = "Returns a context, and all concurrent values of an available string."};
+    .summary = "Returns a context, and all concurrent values of an available string.",
+    .available = {.change = ItemChange::kGetVersions}};
 
 constexpr CommandSpec kSetVersion = {
     .name = "setversion",
@@ -35,7 +36,8 @@ constexpr CommandSpec kSetVersion = {
         "key context value [EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT "
         "unix-time-milliseconds | KEEPTTL]",
     .complexity = "O(N) with N the number of values, at most 15",
-    .summary = "Replaces those values of an available string that were read with the context."};
+    .summary = "Replaces those values of an available string that were read with the context.",
+    .available = {.change = ItemChange::kSetVersion}};
 
 }  // namespace
 

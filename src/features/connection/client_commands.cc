@@ -15,7 +15,8 @@ constexpr CommandSpec kClient = {.name = "client",
                                  .group = Group::kConnection,
                                  .since = "2.4.0",
                                  .complexity = "Depends on the subcommand.",
-                                 .summary = "Looks at and steers connections."};
+                                 .summary = "Looks at and steers connections.",
+                                 .traits = kKeepsCaching};
 
 // What most of CLIENT's subcommands have in common.
 constexpr CommandSpec ClientSub(std::string_view name, Arity arity, std::string_view since,

@@ -73,7 +73,8 @@ constexpr CommandSpec kClientKill = {
     .complexity = "O(N) with N the number of connections",
     .summary =
         "Closes connections, by address or by filters that must all fit. NOT- before a filter's "
-        "name, as in NOT-USER, turns it round."};
+        "name, as in NOT-USER, turns it round.",
+    .fanout = Fanout::kAnywhere};
 
 }  // namespace
 

@@ -69,7 +69,8 @@ constexpr CommandSpec kClientList = {
     .summary =
         "Lists the open connections, or those that filters fit. NOT- before a filter's name, as in "
         "NOT-USER, turns it round.",
-    .tips = "NONDETERMINISTIC_OUTPUT"};
+    .tips = "NONDETERMINISTIC_OUTPUT",
+    .fanout = Fanout::kJoinLines};
 
 }  // namespace
 

@@ -49,7 +49,9 @@ constexpr CommandSpec kClientPause = {
     .acl = kAclConnection,
     .syntax = "timeout [WRITE | ALL]",
     .complexity = "O(1)",
-    .summary = "Makes the commands of all clients, or only the writing ones, wait for some time."};
+    .summary = "Makes the commands of all clients, or only the writing ones, wait for some time.",
+    .traits = kPausesClients,
+    .fanout = Fanout::kEverywhere};
 
 void ClientUnpause(CommandContext& context, ArgCursor /*args*/) {
   context.services.process->pause = {};
@@ -66,7 +68,9 @@ constexpr CommandSpec kClientUnpause = {
     .flags = kAdmin | kNoScript | kLoading | kStale,
     .acl = kAclConnection,
     .complexity = "O(N) with N the number of commands that wait",
-    .summary = "Ends a pause; the commands that waited run."};
+    .summary = "Ends a pause; the commands that waited run.",
+    .traits = kEndsPause,
+    .fanout = Fanout::kEverywhere};
 
 }  // namespace
 

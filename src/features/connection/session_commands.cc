@@ -122,7 +122,8 @@ constexpr CommandSpec kHello = {
     .acl = kAclConnection,
     .syntax = "[protover [AUTH username password] [SETNAME clientname]]",
     .complexity = "O(1)",
-    .summary = "Greets the server: chooses the protocol, authenticates and names the connection."};
+    .summary = "Greets the server: chooses the protocol, authenticates and names the connection.",
+    .traits = kAuthenticates};
 
 void Auth(CommandContext& context, ArgCursor args) {
   for (size_t i = 1; i < context.argv.size(); ++i) context.RedactArg(i);
@@ -144,7 +145,8 @@ constexpr CommandSpec kAuth = {.name = "auth",
                                .acl = kAclConnection,
                                .syntax = "[username] password",
                                .complexity = "O(N) with N the number of passwords of the user",
-                               .summary = "Authenticates the connection."};
+                               .summary = "Authenticates the connection.",
+                               .traits = kAuthenticates};
 
 void Ping(CommandContext& context, ArgCursor args) {
   if (args.remaining() > 1) return context.reply.Error(errors::WrongArgumentCount("ping"));
@@ -167,7 +169,8 @@ constexpr CommandSpec kPing = {.name = "ping",
                                .syntax = "[message]",
                                .complexity = "O(1)",
                                .summary = "Shows that the server is alive, or returns the message.",
-                               .tips = "REQUEST_POLICY:ALL_SHARDS,RESPONSE_POLICY:ALL_SUCCEEDED"};
+                               .tips = "REQUEST_POLICY:ALL_SHARDS,RESPONSE_POLICY:ALL_SUCCEEDED",
+                               .traits = kProbesHealth};
 
 void Echo(CommandContext& context, ArgCursor args) {
   context.reply.Bulk(args.Next());
@@ -207,7 +210,8 @@ constexpr CommandSpec kSelect = {.name = "select",
                                  .acl = kAclConnection,
                                  .syntax = "index",
                                  .complexity = "O(1)",
-                                 .summary = "Chooses the database the connection works on."};
+                                 .summary = "Chooses the database the connection works on.",
+                                 .traits = kSelectsDatabase};
 
 void Quit(CommandContext& context, ArgCursor /*args*/) {
   context.session.close_after_reply = true;
@@ -259,7 +263,8 @@ constexpr CommandSpec kReset = {
     .flags = kSessionFlags | kNoAuth | kAllowBusy | kNeverQueued | kWhileSubscribed,
     .acl = kAclConnection,
     .complexity = "O(1)",
-    .summary = "Makes the connection as if it had just been opened."};
+    .summary = "Makes the connection as if it had just been opened.",
+    .traits = kEndsWatches};
 
 }  // namespace
 

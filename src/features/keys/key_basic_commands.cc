@@ -39,7 +39,9 @@ constexpr CommandSpec kDel = {
     .syntax = "key [key ...]",
     .complexity = "O(N) with N the number of keys, plus the elements of what they hold",
     .summary = "Deletes keys.",
-    .tips = "REQUEST_POLICY:MULTI_SHARD,RESPONSE_POLICY:AGG_SUM"};
+    .tips = "REQUEST_POLICY:MULTI_SHARD,RESPONSE_POLICY:AGG_SUM",
+    .fanout = Fanout::kSumEach,
+    .available = {.change = ItemChange::kRemove}};
 
 constexpr CommandSpec kUnlink = {
     .name = "unlink",
@@ -52,7 +54,9 @@ constexpr CommandSpec kUnlink = {
     .syntax = "key [key ...]",
     .complexity = "O(1) for each key; memory is freed afterwards",
     .summary = "Deletes keys and frees large values in the background.",
-    .tips = "REQUEST_POLICY:MULTI_SHARD,RESPONSE_POLICY:AGG_SUM"};
+    .tips = "REQUEST_POLICY:MULTI_SHARD,RESPONSE_POLICY:AGG_SUM",
+    .fanout = Fanout::kSumEach,
+    .available = {.change = ItemChange::kRemove}};
 
 void Exists(CommandContext& context, ArgCursor args) {
   int64_t present = 0;
@@ -72,7 +76,8 @@ constexpr CommandSpec kExists = {.name = "exists",
                                  .syntax = "key [key ...]",
                                  .complexity = "O(N) with N the number of keys",
                                  .summary = "Counts how many of the given keys exist.",
-                                 .tips = "REQUEST_POLICY:MULTI_SHARD,RESPONSE_POLICY:AGG_SUM"};
+                                 .tips = "REQUEST_POLICY:MULTI_SHARD,RESPONSE_POLICY:AGG_SUM",
+                                 .fanout = Fanout::kSumEach};
 
 void TouchKeys(CommandContext& context, ArgCursor args) {
   int64_t present = 0;
@@ -92,7 +97,9 @@ constexpr CommandSpec kTouch = {.name = "touch",
                                 .syntax = "key [key ...]",
                                 .complexity = "O(N) with N the number of keys",
                                 .summary = "Marks keys as used now and counts those that exist.",
-                                .tips = "REQUEST_POLICY:MULTI_SHARD,RESPONSE_POLICY:AGG_SUM"};
+                                .tips = "REQUEST_POLICY:MULTI_SHARD,RESPONSE_POLICY:AGG_SUM",
+                                .traits = kTouchesKeys,
+                                .fanout = Fanout::kSumEach};
 
 void Type(CommandContext& context, ArgCursor args) {
   const KeyRef key = context.Key(args.Key());
@@ -244,7 +251,8 @@ constexpr CommandSpec kObjectTier = {.name = "tier",
                                      .syntax = "key",
                                      .complexity = "O(1)",
                                      .summary = "Returns where a key is: memory or disk.",
-                                     .tips = "NONDETERMINISTIC_OUTPUT"};
+                                     .tips = "NONDETERMINISTIC_OUTPUT",
+                                     .traits = kReadsNoValue};
 
 }  // namespace
 

@@ -169,7 +169,8 @@ constexpr CommandSpec kRestore = {
     .keys = {OneKey(1, kKeyOverwrite | kKeyUpdate)},
     .syntax = "key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]",
     .complexity = "O(N) with N the size of the value",
-    .summary = "Creates a key from what DUMP answered."};
+    .summary = "Creates a key from what DUMP answered.",
+    .available = {.change = ItemChange::kReplace}};
 
 constexpr CommandSpec kRestoreAsking = {
     .name = "restore-asking",

@@ -117,7 +117,8 @@ constexpr CommandSpec ExpireSpec(std::string_view name, std::string_view since,
           .keys = {OneKey(1, kKeyReadWrite | kKeyUpdate)},
           .syntax = syntax,
           .complexity = "O(1)",
-          .summary = summary};
+          .summary = summary,
+          .available = {.change = ItemChange::kExpiry, .options_at = 3}};
 }
 constexpr CommandSpec kExpire = ExpireSpec("expire", "1.0.0", "key seconds [NX | XX | GT | LT]",
                                            "Lets a key expire after a number of seconds.");
@@ -197,7 +198,8 @@ constexpr CommandSpec kPersist = {.name = "persist",
                                   .keys = {OneKey(1, kKeyReadWrite | kKeyUpdate)},
                                   .syntax = "key",
                                   .complexity = "O(1)",
-                                  .summary = "Removes the deadline of a key."};
+                                  .summary = "Removes the deadline of a key.",
+                                  .available = {.change = ItemChange::kExpiry}};
 
 }  // namespace
 

@@ -68,7 +68,8 @@ constexpr CommandSpec kDelmatch = {
     .acl = kAclKeyspace | kAclDangerous,
     .syntax = "pattern",
     .complexity = "O(N) with N the keys of the database; others are served meanwhile",
-    .summary = "Deletes all keys that match a pattern."};
+    .summary = "Deletes all keys that match a pattern.",
+    .fanout = Fanout::kDeleteMatches};
 
 constexpr CommandSpec kPoolFlush = {.name = "flush",
                                     .parent = "pool",
@@ -79,7 +80,8 @@ constexpr CommandSpec kPoolFlush = {.name = "flush",
                                     .acl = kDelmatch.acl,
                                     .syntax = "name",
                                     .complexity = kDelmatch.complexity,
-                                    .summary = "Deletes all keys of a pool."};
+                                    .summary = "Deletes all keys of a pool.",
+                                    .fanout = Fanout::kDeleteMatches};
 
 }  // namespace
 

@@ -73,7 +73,8 @@ constexpr CommandSpec kMigrate = {
         "password] [KEYS key [key ...]]",
     .complexity = "O(N) with N the size of the values",
     .summary = "Moves keys to another server; before a list of KEYS the first key is empty.",
-    .tips = "NONDETERMINISTIC_OUTPUT"};
+    .tips = "NONDETERMINISTIC_OUTPUT",
+    .fanout = Fanout::kMigrate};
 
 }  // namespace
 

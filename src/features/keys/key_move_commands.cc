@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "base/text.h"
 #include "command/context.h"
 #include "features/keys/key_commands.h"
 #include "resp/errors.h"
@@ -132,6 +133,10 @@ void Move(CommandContext& context, ArgCursor args) {
   context.reply.Integer(1);
 }
 
+std::string_view TargetOfMove(Argv argv) {
+  return argv[2];
+}
+
 constexpr CommandSpec kMove = {.name = "move",
                                .arity = Exactly(3),
                                .group = Group::kGeneric,
@@ -141,7 +146,8 @@ constexpr CommandSpec kMove = {.name = "move",
                                .keys = {OneKey(1, kKeyReadWrite | kKeyAccess | kKeyUpdate)},
                                .syntax = "key db",
                                .complexity = "O(1)",
-                               .summary = "Moves a key to another database."};
+                               .summary = "Moves a key to another database.",
+                               .target_db = TargetOfMove};
 
 struct CopyOptions {
   int64_t db;
@@ -193,6 +199,14 @@ void Copy(CommandContext& context, ArgCursor args) {
   context.reply.Integer(1);
 }
 
+std::string_view TargetOfCopy(Argv argv) {
+  std::string_view db;
+  for (size_t i = 3; i + 1 < argv.size(); ++i) {
+    if (EqualsIgnoreCase(argv[i], "DB")) db = argv[i + 1];
+  }
+  return db;
+}
+
 constexpr CommandSpec kCopy = {
     .name = "copy",
     .arity = AtLeast(3),
@@ -203,7 +217,8 @@ constexpr CommandSpec kCopy = {
     .keys = {OneKey(1, kKeyReadOnly | kKeyAccess), OneKey(2, kKeyOverwrite | kKeyUpdate)},
     .syntax = "source destination [DB destination-db] [REPLACE]",
     .complexity = "O(N) with N the elements of the value",
-    .summary = "Copies a value to another key."};
+    .summary = "Copies a value to another key.",
+    .target_db = TargetOfCopy};
 
 }  // namespace
 

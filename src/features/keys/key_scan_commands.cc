@@ -210,7 +210,8 @@ constexpr CommandSpec kScan = {
     .syntax = "cursor [MATCH pattern] [COUNT count] [TYPE type]",
     .complexity = "O(1) for each call, O(N) for a whole walk over N keys",
     .summary = "Walks over the keys of the database in steps.",
-    .tips = "NONDETERMINISTIC_OUTPUT,REQUEST_POLICY:SPECIAL,RESPONSE_POLICY:SPECIAL"};
+    .tips = "NONDETERMINISTIC_OUTPUT,REQUEST_POLICY:SPECIAL,RESPONSE_POLICY:SPECIAL",
+    .fanout = Fanout::kScan};
 
 // Empty: KEYS may run.
 std::string RefusalOfKeys(const CommandContext& context) {
@@ -278,7 +279,8 @@ constexpr CommandSpec kKeys = {.name = "keys",
                                .syntax = "pattern",
                                .complexity = "O(N) with N the keys of the database",
                                .summary = "Returns all keys that match a pattern.",
-                               .tips = "REQUEST_POLICY:ALL_SHARDS,NONDETERMINISTIC_OUTPUT_ORDER"};
+                               .tips = "REQUEST_POLICY:ALL_SHARDS,NONDETERMINISTIC_OUTPUT_ORDER",
+                               .fanout = Fanout::kListKeys};
 
 bool ReadAheadOfRandomkey(const Services& services, DbIndex db, Argv /*argv*/) {
   bool waits = false;
@@ -330,7 +332,8 @@ constexpr CommandSpec kRandomkey = {
     .acl = kAclKeyspace,
     .complexity = "O(1)",
     .summary = "Returns a random key of the database.",
-    .tips = "REQUEST_POLICY:ALL_SHARDS,RESPONSE_POLICY:SPECIAL,NONDETERMINISTIC_OUTPUT"};
+    .tips = "REQUEST_POLICY:ALL_SHARDS,RESPONSE_POLICY:SPECIAL,NONDETERMINISTIC_OUTPUT",
+    .fanout = Fanout::kRandomKey};
 
 }  // namespace
 

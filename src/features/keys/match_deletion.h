@@ -17,13 +17,9 @@
 
 namespace torc {
 
-inline bool IsMatchDeletion(const Command& command) {
-  return command.full_name == "delmatch" || command.full_name == "pool|flush";
-}
-
 class MatchDeletion final : public UnfinishedCommand {
  public:
-  // `argv`: the client's call of a command for which IsMatchDeletion.
+  // `argv`: the client's call of a command with Fanout::kDeleteMatches.
   MatchDeletion(const Services& services, const Session& client, Argv argv);
 
   bool is_over() const { return reply_.has_value(); }

@@ -75,12 +75,13 @@ void PoolSet(CommandContext& context, ArgCursor args) {
   PassOnPools(context);
 }
 
-constexpr CommandSpec kPoolSet =
+constexpr CommandSpec kPoolSet = With(
+    Fanout::kChangePools,
     PoolSub("set", AtLeast(3), kWrite,
             "name [DB database] [PREFIX prefix [PREFIX prefix ...]] [POLICY policy] [MIN floor] "
             "[MAX ceiling] "
             "[TTL seconds] [MAX-TTL max-seconds] [FILL-WAIT milliseconds] [GRACE grace-seconds]",
-            "Adds a pool's rule, or replaces it.");
+            "Adds a pool's rule, or replaces it."));
 
 void PoolDel(CommandContext& context, ArgCursor args) {
   if (!MayChangePools(context)) return;
@@ -90,7 +91,8 @@ void PoolDel(CommandContext& context, ArgCursor args) {
 }
 
 constexpr CommandSpec kPoolDel =
-    PoolSub("del", Exactly(3), kWrite, "name", "Removes a pool's rule, and keeps its keys.");
+    With(Fanout::kChangePools,
+         PoolSub("del", Exactly(3), kWrite, "name", "Removes a pool's rule, and keeps its keys."));
 
 void PoolList(CommandContext& context, ArgCursor /*args*/) {
   const PoolRules::ByName& rules = context.services.process->pools->rules();
@@ -102,8 +104,9 @@ void PoolList(CommandContext& context, ArgCursor /*args*/) {
   }
 }
 
-constexpr CommandSpec kPoolList = PoolSub("list", Exactly(2), kLoading | kStale, {},
-                                          "Returns each rule as the arguments of POOL SET.");
+constexpr CommandSpec kPoolList =
+    With(kShowsMetadata, PoolSub("list", Exactly(2), kLoading | kStale, {},
+                                 "Returns each rule as the arguments of POOL SET."));
 
 void PoolLoad(CommandContext& context, ArgCursor args) {
   if (!MayChangePools(context)) return;
@@ -115,17 +118,19 @@ void PoolLoad(CommandContext& context, ArgCursor args) {
   PassOnPools(context);
 }
 
-constexpr CommandSpec kPoolLoad = PoolSub("load", Exactly(3), kWrite | kSystemCommand, "rules",
-                                          "Replaces all rules, as logs and replicas do.");
+constexpr CommandSpec kPoolLoad =
+    With(Fanout::kChangePools, PoolSub("load", Exactly(3), kWrite | kSystemCommand, "rules",
+                                       "Replaces all rules, as logs and replicas do."));
 
 void PoolInvalidate(CommandContext& context, ArgCursor /*args*/) {
   for (Keyspace* keyspace : context.AllKeyspaces()) keyspace->pools().NoteAllCleared();
   context.reply.Ok();
 }
 
-constexpr CommandSpec kPoolInvalidate =
+constexpr CommandSpec kPoolInvalidate = With(
+    Fanout::kReachable,
     PoolSub("invalidate", Exactly(2), 0, {},
-            "Drops the values that are in their grace, and takes the fills under way for stale.");
+            "Drops the values that are in their grace, and takes the fills under way for stale."));
 
 void PoolWorkload(CommandContext& context, ArgCursor /*args*/) {
   ReplyOfWorkload(ReportWorkload(context.services, PrefixesWantedBy(context.command)),
@@ -141,14 +146,18 @@ constexpr CommandSpec WorkloadSub(std::string_view name, Arity arity, std::strin
 }
 
 constexpr CommandSpec kPoolCurve =
-    WorkloadSub("curve", AtLeast(2), "[name]",
-                "Predicts the hit ratio with a quarter to eight times the memory.");
+    With(Fanout::kWorkload,
+         WorkloadSub("curve", AtLeast(2), "[name]",
+                     "Predicts the hit ratio with a quarter to eight times the memory."));
 constexpr CommandSpec kPoolPrefixes =
-    WorkloadSub("prefixes", AtLeast(2), "[COUNT count]",
-                "Returns the families of keys, with their memory, hits and misses.");
+    With(Fanout::kWorkload,
+         WorkloadSub("prefixes", AtLeast(2), "[COUNT count]",
+                     "Returns the families of keys, with their memory, hits and misses."));
 constexpr CommandSpec kPoolStats =
-    WorkloadSub("stats", Exactly(2), {},
-                "Returns memory, recent hits, causes of misses and the curve, in all and by pool.");
+    With(Fanout::kWorkload,
+         WorkloadSub(
+             "stats", Exactly(2), {},
+             "Returns memory, recent hits, causes of misses and the curve, in all and by pool."));
 
 Advanced AdvanceSurvey(CommandContext& context) {
   return PrepareSurvey(context.services) ? Advanced::kWholly : Advanced::kPartly;
@@ -166,8 +175,9 @@ void PoolTally(CommandContext& context, ArgCursor args) {
 }
 
 constexpr CommandSpec kPoolTally =
-    WorkloadSub("tally", AtLeast(2), "[PREFIXES | PREPARE]",
-                "Returns this node's part of POOL CURVE, PREFIXES and STATS.", kSystemCommand);
+    With(kAnswersNodes, WorkloadSub("tally", AtLeast(2), "[PREFIXES | PREPARE]",
+                                    "Returns this node's part of POOL CURVE, PREFIXES and STATS.",
+                                    kSystemCommand));
 
 }  // namespace
 

@@ -24,7 +24,8 @@ constexpr CommandSpec kMonitor = {.name = "monitor",
                                   .since = "1.0.0",
                                   .flags = kAdmin | kNoScript | kLoading | kStale,
                                   .complexity = "O(N) with N the clients that look on",
-                                  .summary = "Shows every command that the server runs."};
+                                  .summary = "Shows every command that the server runs.",
+                                  .fanout = Fanout::kMonitor};
 
 }  // namespace
 

@@ -53,7 +53,8 @@ constexpr CommandSpec kPublish = {
     .channels = ChannelUse::kFirst,
     .syntax = "channel message",
     .complexity = "O(N+M) with N the channel's subscribers and M the number of patterns",
-    .summary = "Sends a message to whoever listens to a channel."};
+    .summary = "Sends a message to whoever listens to a channel.",
+    .fanout = Fanout::kPublish};
 
 void Spublish(CommandContext& context, ArgCursor args) {
   PublishTo(context, args, ChannelKind::kShardChannel);
@@ -69,7 +70,8 @@ constexpr CommandSpec kSpublish = {
     .channels = ChannelUse::kFirst,
     .syntax = "shardchannel message",
     .complexity = "O(N) with N the shard channel's subscribers",
-    .summary = "Sends a message to whoever listens to a shard channel."};
+    .summary = "Sends a message to whoever listens to a shard channel.",
+    .fanout = Fanout::kPublish};
 
 constexpr CommandSpec kPubsubContainer = {
     .name = "pubsub",
@@ -116,15 +118,17 @@ void PubsubChannels(CommandContext& context, ArgCursor args) {
   ListChannels(context, args, ChannelKind::kChannel);
 }
 constexpr CommandSpec kPubsubChannels =
-    PubsubSub("channels", AtLeast(2), "2.8.0", "[pattern]", "O(N) with N the number of channels",
-              "Lists the channels somebody listens to.");
+    With(Fanout::kUnion, PubsubSub("channels", AtLeast(2), "2.8.0", "[pattern]",
+                                   "O(N) with N the number of channels",
+                                   "Lists the channels somebody listens to."));
 
 void PubsubShardchannels(CommandContext& context, ArgCursor args) {
   ListChannels(context, args, ChannelKind::kShardChannel);
 }
-constexpr CommandSpec kPubsubShardchannels = PubsubSub(
-    "shardchannels", AtLeast(2), "7.0.0", "[pattern]", "O(N) with N the number of shard channels",
-    "Lists the shard channels somebody listens to.");
+constexpr CommandSpec kPubsubShardchannels =
+    With(Fanout::kUnion, PubsubSub("shardchannels", AtLeast(2), "7.0.0", "[pattern]",
+                                   "O(N) with N the number of shard channels",
+                                   "Lists the shard channels somebody listens to."));
 
 void CountSubscribers(CommandContext& context, ArgCursor args, ChannelKind kind) {
   const Argv names = args.Rest();
@@ -143,23 +147,26 @@ void PubsubNumsub(CommandContext& context, ArgCursor args) {
   CountSubscribers(context, args, ChannelKind::kChannel);
 }
 constexpr CommandSpec kPubsubNumsub =
-    PubsubSub("numsub", AtLeast(2), "2.8.0", "[channel [channel ...]]",
-              "O(N) with N the number of channels asked for", "Counts the listeners of channels.");
+    With(Fanout::kAddArrays, PubsubSub("numsub", AtLeast(2), "2.8.0", "[channel [channel ...]]",
+                                       "O(N) with N the number of channels asked for",
+                                       "Counts the listeners of channels."));
 
 void PubsubShardnumsub(CommandContext& context, ArgCursor args) {
   CountSubscribers(context, args, ChannelKind::kShardChannel);
 }
 constexpr CommandSpec kPubsubShardnumsub =
-    PubsubSub("shardnumsub", AtLeast(2), "7.0.0", "[shardchannel [shardchannel ...]]",
-              "O(N) with N the number of shard channels asked for",
-              "Counts the listeners of shard channels.");
+    With(Fanout::kAddArrays,
+         PubsubSub("shardnumsub", AtLeast(2), "7.0.0", "[shardchannel [shardchannel ...]]",
+                   "O(N) with N the number of shard channels asked for",
+                   "Counts the listeners of shard channels."));
 
 void PubsubNumpat(CommandContext& context, ArgCursor /*args*/) {
   context.reply.Integer(
       static_cast<int64_t>(CountChannels(context.services, ChannelKind::kPattern)));
 }
-constexpr CommandSpec kPubsubNumpat = PubsubSub("numpat", Exactly(2), "2.8.0", "", "O(1)",
-                                                "Counts the patterns that somebody listens to.");
+constexpr CommandSpec kPubsubNumpat =
+    With(Fanout::kCountPatterns, PubsubSub("numpat", Exactly(2), "2.8.0", "", "O(1)",
+                                           "Counts the patterns that somebody listens to."));
 
 }  // namespace
 

@@ -262,7 +262,8 @@ constexpr CommandSpec kChanges = {
         "<place | $> [COUNT count] [PREFIX prefix [PREFIX prefix ...]] [BLOCK milliseconds] "
         "[WITHAVAILABLE]",
     .complexity = "O(N) with N the bytes of the changes behind the place",
-    .summary = "Returns what changed since a place, and where to go on."};
+    .summary = "Returns what changed since a place, and where to go on.",
+    .fanout = Fanout::kOfOneNode};
 
 }  // namespace
 

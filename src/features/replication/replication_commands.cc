@@ -248,15 +248,15 @@ void Psync(CommandContext& context, ArgCursor args) {
   Serve(context, request);
 }
 
-constexpr CommandSpec kPsync = {
-    .name = "psync",
-    .arity = AtLeast(3),
-    .group = Group::kServer,
-    .since = "2.8.0",
-    .flags = kNoAsyncLoading | kAdmin | kNoMulti | kNoScript,
-    .syntax = "replicationid offset",
-    .complexity = "O(N) with N what the replica lacks",
-    .summary = "Asks for all changes from a place on. Replicas use it."};
+constexpr CommandSpec kPsync = {.name = "psync",
+                                .arity = AtLeast(3),
+                                .group = Group::kServer,
+                                .since = "2.8.0",
+                                .flags = kNoAsyncLoading | kAdmin | kNoMulti | kNoScript,
+                                .syntax = "replicationid offset",
+                                .complexity = "O(N) with N what the replica lacks",
+                                .summary = "Asks for all changes from a place on. Replicas use it.",
+                                .fanout = Fanout::kOfOneNode};
 
 void Sync(CommandContext& context, ArgCursor /*args*/) {
   // A cluster's node has no stream to give. `redis-cli --cluster backup` wants only the copy, but
@@ -275,7 +275,8 @@ constexpr CommandSpec kSync = {.name = "sync",
                                .since = "1.0.0",
                                .flags = kNoAsyncLoading | kAdmin | kNoMulti | kNoScript,
                                .complexity = "O(N) with N the number of keys",
-                               .summary = "Asks for the data set and all changes behind it."};
+                               .summary = "Asks for the data set and all changes behind it.",
+                               .fanout = Fanout::kOfOneNode};
 
 }  // namespace
 

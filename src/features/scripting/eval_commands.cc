@@ -114,15 +114,18 @@ uint32_t FlagsOfEvalSha(const Services& services, uint32_t flags, Argv argv) {
 constexpr std::string_view kBodySyntax = "script numkeys [key [key ...]] [arg [arg ...]]";
 constexpr std::string_view kShaSyntax = "sha1 numkeys [key [key ...]] [arg [arg ...]]";
 
-constexpr CommandSpec kEval =
-    ScriptRunSpec("eval", "2.6.0", ScriptAccess::kReadWrite, kBodySyntax, "Runs a Lua script.");
-constexpr CommandSpec kEvalSha = ScriptRunSpec("evalsha", "2.6.0", ScriptAccess::kReadWrite,
-                                               kShaSyntax, "Runs a Lua script known by its SHA1.");
-constexpr CommandSpec kEvalRo = ScriptRunSpec("eval_ro", "7.0.0", ScriptAccess::kReadOnly,
-                                              kBodySyntax, "Runs a Lua script that may not write.");
+constexpr CommandSpec kEval = With(
+    kRunsText,
+    ScriptRunSpec("eval", "2.6.0", ScriptAccess::kReadWrite, kBodySyntax, "Runs a Lua script."));
+constexpr CommandSpec kEvalSha =
+    With(kRunsDigest, ScriptRunSpec("evalsha", "2.6.0", ScriptAccess::kReadWrite, kShaSyntax,
+                                    "Runs a Lua script known by its SHA1."));
+constexpr CommandSpec kEvalRo =
+    With(kRunsText, ScriptRunSpec("eval_ro", "7.0.0", ScriptAccess::kReadOnly, kBodySyntax,
+                                  "Runs a Lua script that may not write."));
 constexpr CommandSpec kEvalShaRo =
-    ScriptRunSpec("evalsha_ro", "7.0.0", ScriptAccess::kReadOnly, kShaSyntax,
-                  "Runs a Lua script known by its SHA1 that may not write.");
+    With(kRunsDigest, ScriptRunSpec("evalsha_ro", "7.0.0", ScriptAccess::kReadOnly, kShaSyntax,
+                                    "Runs a Lua script known by its SHA1 that may not write."));
 
 }  // namespace
 

@@ -141,8 +141,9 @@ void LoadFunctions(CommandContext& context, ArgCursor args) {
 }
 
 constexpr CommandSpec kLoadFunctions =
-    FunctionSub("load", AtLeast(3), kWrite | kDenyOom, "[REPLACE] function-code",
-                "O(1), compiling aside", "Adds a library.", kAllShards);
+    With(Fanout::kLoadLibrary,
+         FunctionSub("load", AtLeast(3), kWrite | kDenyOom, "[REPLACE] function-code",
+                     "O(1), compiling aside", "Adds a library.", kAllShards));
 
 void Delete(CommandContext& context, ArgCursor args) {
   const std::string_view name = args.Next();
@@ -156,8 +157,9 @@ void Delete(CommandContext& context, ArgCursor args) {
   context.reply.Ok();
 }
 
-constexpr CommandSpec kDelete = FunctionSub("delete", Exactly(3), kWrite, "library-name", "O(1)",
-                                            "Removes a library.", kAllShards);
+constexpr CommandSpec kDelete =
+    With(Fanout::kChangeLibraries, FunctionSub("delete", Exactly(3), kWrite, "library-name", "O(1)",
+                                               "Removes a library.", kAllShards));
 
 void FlushFunctions(CommandContext& context, ArgCursor args) {
   if (args.remaining() > 1) return ReplyWrongSubcommand(context);
@@ -172,16 +174,17 @@ void FlushFunctions(CommandContext& context, ArgCursor args) {
 }
 
 constexpr CommandSpec kFlushFunctions =
-    FunctionSub("flush", AtLeast(2), kWrite, "[ASYNC | SYNC]",
-                "O(N) with N the number of functions", "Removes all libraries.", kAllShards);
+    With(Fanout::kChangeLibraries,
+         FunctionSub("flush", AtLeast(2), kWrite, "[ASYNC | SYNC]",
+                     "O(N) with N the number of functions", "Removes all libraries.", kAllShards));
 
 void Dump(CommandContext& context, ArgCursor /*args*/) {
   context.reply.Bulk(Libraries(context).Dump());
 }
 
-constexpr CommandSpec kDump =
-    FunctionSub("dump", Exactly(2), 0, "", "O(N) with N the number of functions",
-                "Returns all libraries in a form for FUNCTION RESTORE.");
+constexpr CommandSpec kDump = With(
+    kShowsMetadata, FunctionSub("dump", Exactly(2), 0, "", "O(N) with N the number of functions",
+                                "Returns all libraries in a form for FUNCTION RESTORE."));
 
 void Restore(CommandContext& context, ArgCursor args) {
   const std::string_view payload = args.Next();
@@ -211,10 +214,12 @@ void Restore(CommandContext& context, ArgCursor args) {
   context.reply.Ok();
 }
 
-constexpr CommandSpec kRestore = FunctionSub(
-    "restore", AtLeast(3), kWrite | kDenyOom, "serialized-value [FLUSH | APPEND | REPLACE]",
-    "O(N) with N the number of functions in the payload",
-    "Adds the libraries that FUNCTION DUMP answered.", kAllShards);
+constexpr CommandSpec kRestore =
+    With(Fanout::kChangeLibraries,
+         FunctionSub("restore", AtLeast(3), kWrite | kDenyOom,
+                     "serialized-value [FLUSH | APPEND | REPLACE]",
+                     "O(N) with N the number of functions in the payload",
+                     "Adds the libraries that FUNCTION DUMP answered.", kAllShards));
 
 void KillFunction(CommandContext& context, ArgCursor /*args*/) {
   KillRunning(context, ScriptIdentity::Kind::kFunction);
@@ -352,10 +357,12 @@ uint32_t FlagsOfFcall(const Services& services, uint32_t flags, Argv argv) {
 }
 
 constexpr std::string_view kCallSyntax = "function numkeys [key [key ...]] [arg [arg ...]]";
-constexpr CommandSpec kFcall =
-    ScriptRunSpec("fcall", "7.0.0", ScriptAccess::kReadWrite, kCallSyntax, "Runs a function.");
-constexpr CommandSpec kFcallRo = ScriptRunSpec("fcall_ro", "7.0.0", ScriptAccess::kReadOnly,
-                                               kCallSyntax, "Runs a function that does not write.");
+constexpr CommandSpec kFcall = With(
+    kRunsFunction,
+    ScriptRunSpec("fcall", "7.0.0", ScriptAccess::kReadWrite, kCallSyntax, "Runs a function."));
+constexpr CommandSpec kFcallRo =
+    With(kRunsFunction, ScriptRunSpec("fcall_ro", "7.0.0", ScriptAccess::kReadOnly, kCallSyntax,
+                                      "Runs a function that does not write."));
 
 }  // namespace
 

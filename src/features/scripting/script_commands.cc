@@ -40,9 +40,11 @@ void LoadScript(CommandContext& context, ArgCursor args) {
 }
 
 constexpr CommandSpec kLoadScript =
-    ScriptSub("load", Exactly(3), kStale, "2.6.0", "script", "O(N) with N the script's bytes",
-              "Keeps a script and returns its SHA1.",
-              "REQUEST_POLICY:ALL_NODES,RESPONSE_POLICY:ALL_SUCCEEDED");
+    With(kLoadsScript,
+         With(Fanout::kReachable,
+              ScriptSub("load", Exactly(3), kStale, "2.6.0", "script",
+                        "O(N) with N the script's bytes", "Keeps a script and returns its SHA1.",
+                        "REQUEST_POLICY:ALL_NODES,RESPONSE_POLICY:ALL_SUCCEEDED")));
 
 void Exists(CommandContext& context, ArgCursor args) {
   const Argv shas = args.Rest();
@@ -54,9 +56,10 @@ void Exists(CommandContext& context, ArgCursor args) {
 }
 
 constexpr CommandSpec kExists =
-    ScriptSub("exists", AtLeast(3), 0, "2.6.0", "sha1 [sha1 ...]",
-              "O(N) with N the number of scripts asked for", "Returns which scripts are kept.",
-              "REQUEST_POLICY:ALL_SHARDS,RESPONSE_POLICY:AGG_LOGICAL_AND");
+    With(Fanout::kOrArrays,
+         ScriptSub("exists", AtLeast(3), 0, "2.6.0", "sha1 [sha1 ...]",
+                   "O(N) with N the number of scripts asked for", "Returns which scripts are kept.",
+                   "REQUEST_POLICY:ALL_SHARDS,RESPONSE_POLICY:AGG_LOGICAL_AND"));
 
 void ShowScript(CommandContext& context, ArgCursor args) {
   const CachedScript* const script =
@@ -65,8 +68,9 @@ void ShowScript(CommandContext& context, ArgCursor args) {
   context.reply.Bulk(script->body);
 }
 
-constexpr CommandSpec kShowScript = ScriptSub("show", Exactly(3), kStale, "8.0.0", "sha1", "O(1)",
-                                              "Returns the text of a script that is kept.");
+constexpr CommandSpec kShowScript =
+    With(Fanout::kAnywhere, ScriptSub("show", Exactly(3), kStale, "8.0.0", "sha1", "O(1)",
+                                      "Returns the text of a script that is kept."));
 
 void FlushScripts(CommandContext& context, ArgCursor args) {
   const bool known = args.AtEnd() || args.Take("SYNC") || args.Take("ASYNC");
@@ -78,9 +82,10 @@ void FlushScripts(CommandContext& context, ArgCursor args) {
 }
 
 constexpr CommandSpec kFlushScripts =
-    ScriptSub("flush", AtLeast(2), 0, "2.6.0", "[ASYNC | SYNC]",
-              "O(N) with N the number of scripts that are kept", "Forgets all scripts.",
-              "REQUEST_POLICY:ALL_NODES,RESPONSE_POLICY:ALL_SUCCEEDED");
+    With(Fanout::kEverywhere,
+         ScriptSub("flush", AtLeast(2), 0, "2.6.0", "[ASYNC | SYNC]",
+                   "O(N) with N the number of scripts that are kept", "Forgets all scripts.",
+                   "REQUEST_POLICY:ALL_NODES,RESPONSE_POLICY:ALL_SUCCEEDED"));
 
 void KillScript(CommandContext& context, ArgCursor /*args*/) {
   KillRunning(context, ScriptIdentity::Kind::kEval);

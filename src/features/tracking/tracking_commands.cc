@@ -144,12 +144,14 @@ void ClientTracking(CommandContext& context, ArgCursor args) {
   context.reply.Ok();
 }
 
-constexpr CommandSpec kClientTracking = ClientSub(
-    "tracking", AtLeast(3), "6.0.0",
-    "<ON | OFF> [REDIRECT client-id] [PREFIX prefix [PREFIX prefix ...]] [BCAST] [OPTIN] [OPTOUT] "
-    "[NOLOOP]",
-    "O(1), or O(N) with N the number of prefixes",
-    "Tells the connection when keys it has read change, so that it can keep copies.");
+constexpr CommandSpec kClientTracking = With(
+    Fanout::kTrack,
+    ClientSub("tracking", AtLeast(3), "6.0.0",
+              "<ON | OFF> [REDIRECT client-id] [PREFIX prefix [PREFIX prefix ...]] [BCAST] [OPTIN] "
+              "[OPTOUT] "
+              "[NOLOOP]",
+              "O(1), or O(N) with N the number of prefixes",
+              "Tells the connection when keys it has read change, so that it can keep copies."));
 
 void ClientCaching(CommandContext& context, ArgCursor args) {
   TrackingMode* mode = context.session.tracking.get();

@@ -112,9 +112,10 @@ void Discard(CommandContext& context, ArgCursor /*args*/) {
   context.reply.Ok();
 }
 
-constexpr CommandSpec kDiscard = AtOnce(
+constexpr CommandSpec kDiscard = AtOnce(With(
+    kEndsWatches,
     TransactionSpec("discard", Exactly(1), "2.0.0", "O(N) with N the number of queued commands",
-                    "Gives a transaction up, and the watched keys with it."));
+                    "Gives a transaction up, and the watched keys with it.")));
 
 // Room for one more, in this table. Who watches a key twice sees no less and no more by that, for the
 // first watch has seen all; so repeats are let go only when they would make the list grow. Those of
@@ -150,9 +151,10 @@ void Watch(CommandContext& context, ArgCursor args) {
 }
 
 constexpr CommandSpec WatchSpec() {
-  CommandSpec spec =
-      AtOnce(TransactionSpec("watch", AtLeast(2), "2.2.0", "O(1) for each key",
-                             "Lets the next transaction run only if these keys do not change."));
+  CommandSpec spec = AtOnce(
+      With(Fanout::kWatch,
+           TransactionSpec("watch", AtLeast(2), "2.2.0", "O(1) for each key",
+                           "Lets the next transaction run only if these keys do not change.")));
   spec.flags &= ~kOwnSession;
   spec.keys = {KeyRange(1, -1, 1, kKeyReadOnly)};
   spec.syntax = "key [key ...]";
@@ -166,7 +168,8 @@ void UnwatchAll(CommandContext& context, ArgCursor /*args*/) {
 }
 
 constexpr CommandSpec kUnwatch =
-    TransactionSpec("unwatch", Exactly(1), "2.2.0", "O(1)", "Forgets all watched keys.");
+    With(kEndsWatches,
+         TransactionSpec("unwatch", Exactly(1), "2.2.0", "O(1)", "Forgets all watched keys."));
 
 }  // namespace
 

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "command/cluster/script_calls.h"
 #include "command/session/stamp.h"
 #include "features/scripting/scripting.h"
 #include "resp/resp_text.h"
@@ -16,9 +17,8 @@ namespace {
 constexpr std::string_view kShaOfNoScript = "0000000000000000000000000000000000000000";
 
 std::optional<std::string_view> ScriptTextOf(const Command& command, Argv argv) {
-  if (command.spec.group != Group::kScripting) return std::nullopt;
-  if (command.full_name == "eval" || command.full_name == "eval_ro") return argv[1];
-  if (command.full_name == "script|load") return argv[2];
+  if (command.Has(kRunsText)) return argv[1];
+  if (command.Has(kLoadsScript)) return argv[2];
   return std::nullopt;
 }
 
@@ -34,15 +34,14 @@ void KeepScript(const Services& services, const Command& command, Argv argv) {
   if (!text) return;
   ScriptCache& scripts = services.process->scripting->scripts();
   scripts.Trim();
-  const bool is_load = command.container != nullptr;
+  const bool is_load = command.Has(kLoadsScript);
   std::string error;  // ignored: the other node reports it to the client
   scripts.Get(*text, is_load ? ScriptCache::Source::kLoad : ScriptCache::Source::kEval, &error);
 }
 
 void AppendForwarded(Buffer* out, const Services& services, const Command& command, Argv argv,
                      bool is_stamped, ScriptText text) {
-  const bool is_by_sha = text == ScriptText::kSent && command.spec.group == Group::kScripting &&
-                         (command.full_name == "evalsha" || command.full_name == "evalsha_ro");
+  const bool is_by_sha = text == ScriptText::kSent && command.Has(kRunsDigest);
   if (!is_by_sha && !is_stamped) return AppendRequest(out, argv);
   const Stamp room;
   absl::InlinedVector<std::string_view, 8> words;
@@ -51,8 +50,7 @@ void AppendForwarded(Buffer* out, const Services& services, const Command& comma
   words.insert(words.end(), argv.begin(), argv.end());
   if (!is_by_sha) return AppendRequest(out, words);
   const ScriptCache& scripts = services.process->scripting->scripts();
-  const Command& by_text =
-      *services.process->commands->FindOwn(command.full_name == "evalsha" ? "eval" : "eval_ro");
+  const Command& by_text = OtherFormOf(*services.process->commands, command);
   const CachedScript* const script = scripts.Peek(argv[1]);
   if (script != nullptr && !by_text.hidden()) {
     words[name] = by_text.called;

@@ -106,9 +106,7 @@ bool NodeForwarder::MustAwait(const Connection& connection, NodeLink::Use use) c
 
 Route NodeForwarder::RouteLocal(Connection& connection, const Command& command, Route route) {
   const ForwardedCalls& calls = connection.forwarded;
-  const bool ends_watch =
-      command.Has(kOwnSession) && (command.full_name == "unwatch" ||
-                                   command.full_name == "discard" || command.full_name == "reset");
+  const bool ends_watch = command.Has(kOwnSession) && command.Has(kEndsWatches);
   if (ends_watch && calls.awaited > 0) return AwaitReplies(connection);
   if (ends_watch) EndWatch(connection);
   if (calls.awaited == 0 || (command.Has(kOwnSession) && !command.Has(kWrite))) return route;
@@ -242,7 +240,7 @@ Route NodeForwarder::Reroute(Session& session, const Command& command, Argv argv
     return RouteTransaction(connection, command, argv, route);
   }
   if (!is_elsewhere && !route.is_local()) return route;
-  if (command.full_name == "watch") return RouteWatch(connection, argv, route);
+  if (command.Is(Fanout::kWatch)) return RouteWatch(connection, argv, route);
   if (route.is_local()) return RouteLocal(connection, command, route);
   if (IsTriedInSlot(session, command)) return SendTrial(connection, command, argv, route.slot);
   if (const auto leased = RouteUnderLease(connection, command, argv, route.slot)) return *leased;

@@ -40,7 +40,7 @@ Route NodeForwarder::SendTrial(Connection& connection, const Command& command, A
   const Call call = {.client = &connection, .hash_slot = slot, .is_trial = true};
   const Route route = Send(connection, call, [&](Buffer* out, bool is_stamped, NodeLink* link) {
     ScriptText text = ScriptText::kSent;
-    if (link != nullptr && command.spec.name.starts_with("evalsha")) {
+    if (link != nullptr && command.Has(kRunsDigest)) {
       if (link->sent_scripts.size() >= kSentScriptsMax) link->sent_scripts.clear();
       if (link->sent_scripts.contains(argv[1])) text = ScriptText::kKnownThere;
       if (text == ScriptText::kSent) link->sent_scripts.emplace(argv[1]);

@@ -20,7 +20,6 @@ namespace {
 using available::ItemTable;
 using available::KeyName;
 using available::Kind;
-using ItemChange = AvailableCommand::Change;
 
 constexpr std::string_view kItemTooLarge =
     "ERR an available key has values of up to 512 KB, and names of up to 64 KB";
@@ -61,7 +60,8 @@ Words AllPartsOf(const TypeOps& ops, const Entry& entry) {
 AvailableCall::AvailableCall(const Parts& parts, const CommandContext& outer)
     : parts_(parts),
       values_(*parts.values),
-      how_(*parts.how),
+      how_(parts.command->spec.available),
+      kind_(KindOfParts(*parts.command)),
       outer_feed_(*outer.services.feed),
       context_(*parts.command, outer.argv, outer.session, outer.reply, outer.now,
                values_.services(), &changes_) {
@@ -88,7 +88,7 @@ KeyEvents AvailableCall::Run() {
 }
 
 void AvailableCall::Settle(KeyName key) {
-  // Only a caller that cannot wait finds it busy.
+  // A copy of the key is still under way only if the caller could not wait for it.
   if (values_.copier().IsBusy(key)) values_.copier().Finish();
   if (values_.MayHaveDue(DbIndex(key.db), context_.Key(key.text).partition, context_.now))
     values_.Settle(key);
@@ -96,8 +96,7 @@ void AvailableCall::Settle(KeyName key) {
 
 void AvailableCall::SettleKeys() {
   const Command& command = context_.command;
-  if (command.container != nullptr && command.full_name == "object|tier")
-    return;  // it reads no value
+  if (command.Has(kReadsNoValue)) return;
   if (const uint32_t at = FirstKeyPosition(command, context_.argv.size());
       command.has_one_key && at != 0) {
     Settle(written_.emplace_back(KeyAt(at)));
@@ -141,7 +140,7 @@ bool AvailableCall::AdmitsWriter(KeyName key) const {
   if (how_.parts == PartWords::kNone) look_up(Kind::kString, {});
   if (how_.parts == PartWords::kNone && how_.change == ItemChange::kExpiry)
     look_up(Kind::kDeadline, {});
-  for (const std::string_view part : named_) look_up(how_.kind, part);
+  for (const std::string_view part : named_) look_up(kind_, part);
   return admits;
 }
 
@@ -179,7 +178,7 @@ void AvailableCall::Write() {
       // The old value must be at hand, should the new one be refused.
       for (const Kind kind : {Kind::kString, Kind::kHash})
         values_.coordinator().TakeBack(key, kind);
-    } else if (how_.kind != Kind::kString && values_.Peek(key) == nullptr) {
+    } else if (kind_ != Kind::kString && values_.Peek(key) == nullptr) {
       // That of a former key of this name, whose last member was removed.
       const bool adds = how_.change != ItemChange::kRemove && how_.change != ItemChange::kExpiry;
       if (adds) WriterOf(key).SetDeadline({});
@@ -188,20 +187,21 @@ void AvailableCall::Write() {
   Buffer& out = *context_.reply.out();
   const size_t reply_from = out.size();
   RunHandler();
-  const bool counts = how_.change == ItemChange::kIncrement || IncrementsReal(how_, argv);
+  const bool counts = how_.change == ItemChange::kIncrement ||
+                      how_.change == ItemChange::kDecrement || IncrementsReal(how_, argv);
   // To add a member that is here is a write too: it outlasts a removal elsewhere.
-  const bool adds_again = how_.change == ItemChange::kSet && how_.kind > Kind::kHash && !counts &&
+  const bool adds_again = how_.change == ItemChange::kSet && kind_ > Kind::kHash && !counts &&
                           out.data()[reply_from] != '-' && !IsConditional(how_, argv);
   if (changes_.changes == 0 && !adds_again) return;
   values_.SetWriter(AvailableValues::Writer::kHandler);
   using What = ItemCopier::What;
   What what = how_.change == ItemChange::kExpiry ? What::kExpiry : What::kValue;
-  if (how_.kind == Kind::kZset && IsConditional(how_, argv)) what = What::kChangedScore;
+  if (kind_ == Kind::kZset && IsConditional(how_, argv)) what = What::kChangedScore;
   for (const KeyName key : written_) {
     if (counts) {
       Increment(key);
     } else if (how_.parts != PartWords::kNone) {
-      values_.copier().CopyParts(key, how_.kind, named_, what);
+      values_.copier().CopyParts(key, kind_, named_, what);
     } else if (how_.change != ItemChange::kReplace) {
       values_.copier().CopyKey(key, what);
     } else if (const std::string_view refusal = Replace(key); !refusal.empty()) {
@@ -217,14 +217,14 @@ void AvailableCall::Increment(KeyName key) {
   const Argv argv = context_.argv;
   const std::string_view field = named_.empty() ? std::string_view() : named_[0];
   const std::string_view by =
-      argv.size() == 2 ? "1" : argv[argv.size() - (how_.kind == Kind::kZset ? 2 : 1)];
+      argv.size() == 2 ? "1" : argv[argv.size() - (kind_ == Kind::kZset ? 2 : 1)];
   const std::string result = PartOf(*values_.Peek(key), field).value_or(PartValue()).bytes;
-  if (how_.change == ItemChange::kIncrement) {
+  if (!IncrementsReal(how_, argv)) {
     const int64_t number = ParseInt64(by).value_or(0);
-    WriterOf(key).Increment(how_.kind, field, how_.name.starts_with("decr") ? -number : number,
+    WriterOf(key).Increment(kind_, field, how_.change == ItemChange::kDecrement ? -number : number,
                             result);
   } else {
-    WriterOf(key).IncrementReal(how_.kind, field, std::strtod(std::string(by).c_str(), nullptr),
+    WriterOf(key).IncrementReal(kind_, field, std::strtod(std::string(by).c_str(), nullptr),
                                 result);
   }
 }
@@ -265,7 +265,7 @@ size_t AvailableCall::SiblingCount() const {
 
 void AvailableCall::TellSiblings() {
   const bool may_tell = context_.session.takes_attributes && context_.reply.protocol() == 3 &&
-                        context_.command.full_name == "get" && ShowsSiblings();
+                        how_.tells_siblings && ShowsSiblings();
   const size_t count = may_tell ? SiblingCount() : 1;
   if (count < 2) return;
   context_.reply.Attribute(1);
@@ -294,7 +294,7 @@ void AvailableCall::SetVersion() {
   const std::string_view value = args.Next();
   UnixMs until;
   if (const std::optional<ExpiryArg> expiry = TakeExpiry(args)) {
-    until = UnixMs(DeadlineMs(*expiry, context_.now, how_.name, args));
+    until = UnixMs(DeadlineMs(*expiry, context_.now, context_.command.spec.name, args));
   } else if (const Entry* const entry = args.Take("KEEPTTL") ? values_.Peek(key) : nullptr) {
     until = ExpiryOf(*entry);
   }

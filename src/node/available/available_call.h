@@ -24,7 +24,6 @@ class AvailableCall final : private EffectSink, private NewKeyListener {
     AvailableValues* values = nullptr;
     uint64_t cluster = 0;  // named by the contexts of versions
     const Command* command = nullptr;
-    const AvailableCommand* how = nullptr;
   };
   // `outer` is the call as the dispatcher has it.
   AvailableCall(const Parts& parts, const CommandContext& outer);
@@ -65,7 +64,8 @@ class AvailableCall final : private EffectSink, private NewKeyListener {
 
   const Parts parts_;
   AvailableValues& values_;
-  const AvailableCommand& how_;
+  const AvailableSpec& how_;
+  const available::Kind kind_;  // of the parts that the command names
   const EffectFeed& outer_feed_;
   ChangeRecord changes_;
   CommandContext context_;

@@ -39,7 +39,7 @@ AvailableNode::AvailableNode(std::string_view cluster_name, const ProcessService
       items_(std::make_shared<available::NodeItems>(process.dataset->partition_count())) {
   settings_.keyspace = process.dataset->shards()[0]->options();
   for (const Command& command : process.commands->all()) {
-    const AvailableCommand* const how = FindAvailableCommand(command);
+    const AvailableSpec* const how = AvailableSpecOf(command);
     if (how == nullptr) continue;
     auto form = std::make_unique<Command>(command);
     form->handler = run_form;

@@ -96,8 +96,8 @@ class AvailableNode {
   static constexpr size_t kNoShard = SIZE_MAX;
   struct Form {
     const Command* command = nullptr;
-    const AvailableCommand* how = nullptr;  // null: it is refused
-    std::unique_ptr<Command> form{};        // as it runs on available keys
+    const AvailableSpec* how = nullptr;  // null: it is refused
+    std::unique_ptr<Command> form{};     // as it runs on available keys
   };
 
   // `process` must outlive it. `run_form`: the handler of every command's form for available keys.

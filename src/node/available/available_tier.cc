@@ -74,7 +74,7 @@ void AvailableTier::LoadAll() {
 
 ColdReads::Need AvailableTier::NeedOf(DbIndex db, const Command& command, Argv argv) {
   using Need = ColdReads::Need;
-  if (command.full_name == "object|tier") return Need::kNone;
+  if (command.Has(kReadsNoValue)) return Need::kNone;
   const bool is_held = command.Has(kDenyOom) && (spiller().MustPause() || spiller().HoldsWriters());
   Need need = is_held ? Need::kWait : Need::kNone;
   for (const CallKey& key : KeysOfCall(command, db, argv)) {

@@ -10,8 +10,7 @@ KeyEvents Vnode::Run(const CommandContext& context, available::Copies copies) {
   const AvailableNode::Form& form = node_.FormOf(context.command);
   values_.SetNow({values_.now().mono, context.now});
   coordinator_.Want(copies);
-  KeyEvents events =
-      AvailableCall({&values_, node_.cluster_, form.command, form.how}, context).Run();
+  KeyEvents events = AvailableCall({&values_, node_.cluster_, form.command}, context).Run();
   if (tier_ != nullptr) tier_->spiller().Relieve();
   return events;
 }
@@ -28,12 +27,12 @@ void Vnode::Prefetch(DbIndex db, std::span<const PreparedCommand> commands) {
   for (const PreparedCommand& each : commands) {
     if (each.command == nullptr || !each.command->Has(kWrite) || each.key.text.data() == nullptr)
       continue;
-    const AvailableCommand* const how = node_.FormOf(*each.command).how;
+    const AvailableSpec* const how = node_.FormOf(*each.command).how;
     if (how == nullptr || each.key.text.size() + each.part.size() > kNameBytesMax ||
         node_.items_->holders[each.key.partition.value()] != shard_)
       continue;
-    views[count] =
-        WriteName({each.key.text, db.value()}, how->kind, each.part, &prefetched_[count]);
+    views[count] = WriteName({each.key.text, db.value()}, KindOfParts(*each.command), each.part,
+                             &prefetched_[count]);
     if (++count == kCountMax)
       coordinator_.table().Prefetch({views.data(), std::exchange(count, 0)});
   }

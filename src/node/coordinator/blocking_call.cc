@@ -36,7 +36,6 @@ std::optional<StreamRead> StreamReadOf(Argv argv) {
 
 std::optional<BlockingCall> BlockingCallOf(const Command& command, Argv argv) {
   if (!command.Has(kBlocking)) return std::nullopt;
-  const std::string& name = command.full_name;
   BlockingCall call;
   if (command.spec.group == torc::Group::kStream) {
     const std::optional<StreamRead> read = StreamReadOf(argv);
@@ -47,13 +46,14 @@ std::optional<BlockingCall> BlockingCallOf(const Command& command, Argv argv) {
     return call;
   }
   for (const CallKey& key : KeysOfCall(command, DbIndex(0), argv)) call.keys.push_back(key.text);
-  size_t timeout_at = name == "blmpop" || name == "bzmpop" ? 1 : argv.size() - 1;
-  if (name == "blmovem") timeout_at = 5;
+  const size_t timeout_at =
+      command.spec.timeout_at == 0 ? argv.size() - 1 : command.spec.timeout_at;
   const std::optional<double> seconds = ParseDouble(argv[timeout_at]);
   if (call.keys.empty() || !seconds || !(*seconds >= 0)) return std::nullopt;
-  if (name == "blmove" || name == "blmovem" || name == "brpoplpush") call.keys.resize(1);
+  // A second key spec is that of a destination.
+  if (command.spec.keys[1].begin != KeySpec::Begin::kNone) call.keys.resize(1);
   call.timeout_us = TimeoutUs(*seconds * 1e6);
-  call.takes = name != "blmovem";
+  call.takes = !command.Has(kMayLeaveItems);
   return call;
 }
 

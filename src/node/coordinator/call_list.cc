@@ -8,9 +8,8 @@
 namespace torc::cluster {
 
 Call& CallList::Add(Call call) {
-  const bool flushes = call.command != nullptr && call.command->Has(kAllPartitions) &&
-                       IsFlush(call.command->full_name);
-  if (flushes) first_flush_ = std::min(first_flush_, calls_.size());
+  if (call.command != nullptr && call.command->Flushes())
+    first_flush_ = std::min(first_flush_, calls_.size());
   return calls_.emplace_back(std::move(call));
 }
 

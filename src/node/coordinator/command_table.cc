@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/text.h"
-#include "features/keys/match_deletion.h"
 #include "node/coordinator/blocking_call.h"
 #include "node/coordinator/search_plans.h"
 #include "resp/errors.h"
@@ -17,30 +16,32 @@ constexpr std::string_view kOfOneNode =
     "each node";
 constexpr std::string_view kNotOnThisPort = "ERR This command is not supported on standalone-port";
 
-std::string_view RefusalOnStandalonePort(const Command& command) {
-  const std::string_view name = command.own_name();
-  if (name == "cluster") return errors::kClusterDisabled;
-  if (name == "sync" || name == "psync" || name == "changes") return kOfOneNode;
-  return name == "himport" ? kNotOnThisPort : std::string_view();
-}
-
 CommandTable::Row RowOf(const Command& command) {
-  const std::string& name = command.full_name;
-  if (const auto refusal = RefusalOnStandalonePort(command); !refusal.empty()) {
-    return {.way = Way::kRefused, .refusal = refusal};
+  switch (command.spec.fanout) {
+    case Fanout::kForClusterClients:
+      return {.way = Way::kRefused, .refusal = errors::kClusterDisabled};
+    case Fanout::kOfOneNode:
+      return {.way = Way::kRefused, .refusal = kOfOneNode};
+    case Fanout::kUnsupported:
+      return {.way = Way::kRefused, .refusal = kNotOnThisPort};
+    case Fanout::kDeleteMatches:
+      return {.way = Way::kDatabase};
+    case Fanout::kCursor:
+      return {Way::kNodes, PlanCursor};
+    case Fanout::kDeleteDocument:
+      return {Way::kKeys, PlanDeleteDocument};
+    case Fanout::kWatch:
+      return {Way::kPlanned, PlanWatch};
+    case Fanout::kMigrate:
+      return {Way::kKeys, PlanMigrate,
+              "ERR On standalone-port this command cannot be part of a transaction"};
+    default:
+      break;
   }
   if (RunsScript(command)) return {.way = Way::kScript};
-  if (IsMatchDeletion(command)) return {.way = Way::kDatabase};
   if (const Plan plan = DatabasePlanOf(command)) return {Way::kDatabase, plan};
   if (const Plan plan = NodePlanOf(command)) return {Way::kNodes, plan};
-  if (UsesCursor(command)) return {Way::kNodes, PlanCursor};
   if (command.spec.keys[0].begin == KeySpec::Begin::kNone || command.SpeaksByPushes()) return {};
-  if (name == "ft.del") return {Way::kKeys, PlanDeleteDocument};
-  if (name == "watch") return {Way::kPlanned, PlanWatch};
-  if (name == "migrate") {
-    return {Way::kKeys, PlanMigrate,
-            "ERR On standalone-port this command cannot be part of a transaction"};
-  }
   if (command.spec.group == torc::Group::kCluster) {
     return {.way = Way::kKeys,
             .refusal =
@@ -48,7 +49,7 @@ CommandTable::Row RowOf(const Command& command) {
                 "part of a transaction"};
   }
   // The link to another node would not know of the 16 databases.
-  const bool is_planned = command.Has(kBlocking) || name == "move" || name == "copy";
+  const bool is_planned = command.Has(kBlocking) || command.spec.target_db != nullptr;
   return {is_planned ? Way::kPlanned : Way::kKeys, KeyPlanOf(command)};
 }
 
@@ -66,10 +67,10 @@ CommandTable::Row CommandTable::Of(const Command& command, Argv argv) const {
   if (command.Has(kBlocking) && row.way == Way::kPlanned && !BlockingCallOf(command, argv)) {
     row.way = Way::kKeys;
   }
-  if (command.full_name == "client|tracking" && !EqualsIgnoreCase(argv[2], "ON")) return {};
-  if (command.full_name == "config|set" && !SetsSharedConfig(argv)) return {};
+  if (command.Is(Fanout::kTrack) && !EqualsIgnoreCase(argv[2], "ON")) return {};
+  if (command.Is(Fanout::kSetConfig) && !SetsSharedConfig(argv)) return {};
   const auto is_slots = [](std::string_view word) { return EqualsIgnoreCase(word, "SLOTS"); };
-  if (command.full_name == "hotkeys|start" && std::ranges::any_of(argv, is_slots)) return {};
+  if (command.Is(Fanout::kChangeHotKeys) && std::ranges::any_of(argv, is_slots)) return {};
   return row;
 }
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// CommandTable: how each command is run for a client of the standalone port.
+// CommandTable: how each command is run for a client of the standalone port, by its spec's Fanout.
 
 #include <cstdint>
 #include <string_view>

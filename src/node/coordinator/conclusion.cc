@@ -16,10 +16,9 @@ namespace {
 // The handler of a command that has run elsewhere.
 void ReplyAsKnown(CommandContext& context, ArgCursor /*args*/) {
   // Which argument is a password is known only to the command's own handler.
-  const bool has_secrets =
-      context.command.full_name == "config|set" || context.command.own_name() == "acl";
+  const bool has_secrets = context.command.Has(kHasSecrets);
   for (size_t i = 2; has_secrets && i < context.argv.size(); ++i) context.RedactArg(i);
-  if (context.command.full_name == "migrate") RedactMigration(context);
+  if (context.command.Is(Fanout::kMigrate)) RedactMigration(context);
   if (RunsScript(context.command)) context.services.dispatcher->AnnounceScript(context);
   context.reply.Raw(context.session.cluster->known_reply);
 }
@@ -43,7 +42,7 @@ class Conclusion {
       client_->transaction.reset();
       client_->cluster->watches.reset();
     }
-    if (client_->tracking != nullptr && request_->command->own_name() != "client") {
+    if (client_->tracking != nullptr && !request_->command->Has(kKeepsCaching)) {
       client_->tracking->caching = TrackingMode::Caching::kUnsaid;
     }
     if (mode_ == ReplyMode::kOff || mode_ == ReplyMode::kSkipThis) {

@@ -56,7 +56,7 @@ CoordinatedCommand::CoordinatedCommand(const CoordinatorParts* parts, uint64_t n
     return;
   }
   const TxnRequest::Item& item = request_.items[0];
-  if (IsMatchDeletion(*item.command)) {
+  if (item.command->Is(Fanout::kDeleteMatches)) {
     deletion_ = std::make_unique<MatchDeletion>(parts->link->state().parts.shard->services(),
                                                 *client, ViewsOf(item.args));
     deletion_item_ = item;
@@ -160,7 +160,7 @@ void CoordinatedCommand::BeginAttempt() {
   const TxnRequest::Item* const alone = request_.is_queue ? nullptr : request_.items.data();
   const bool only_looks =
       alone != nullptr && ((alone->row.way == Way::kDatabase && !alone->command->Has(kWrite)) ||
-                           alone->command->full_name == "watch");
+                           alone->command->Is(Fanout::kWatch));
   is_woken_ = false;
   Postpone();
   attempt_ = std::make_unique<Attempt>(

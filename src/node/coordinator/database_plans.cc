@@ -93,7 +93,7 @@ bool FlushesAvailable(Stage& stage) {
   if (slot == kSlotCount) return false;
   // A suspected node that ran it after the reply would remove later writes.
   stage.OnNodes(Stage::Nodes::kAllButFailed, Step::Op::kAvailable,
-                {stage.name(), std::to_string(slot)});
+                {stage.command().full_name, std::to_string(slot)});
   stage.NoteProgress();
   --stage.call().stage;
   return true;
@@ -105,13 +105,15 @@ void PlanFlush(Stage& stage) {
   stage.call().memory = {stage.ReplyWithoutKeys()};
   if (IsError(stage.call().memory[0])) return stage.Reply(stage.call().memory[0]);
   if (FlushesAvailable(stage)) return;
-  Words args = {Uppercase(stage.name())};
-  if (!IsFlush(args[0])) args.insert(args.end(), {stage.call().args[1], stage.call().args[2]});
+  Words args = {Uppercase(stage.command().full_name)};
+  if (!stage.command().Flushes())
+    args.insert(args.end(), {stage.call().args[1], stage.call().args[2]});
   for (size_t partition = 0; partition < stage.partition_count(); ++partition) {
     stage.OnPartition(Step::Op::kFlush, partition, args);
   }
-  if (IsFlush(args[0]))
-    stage.call().drop = args[0] == "FLUSHDB" ? Call::Drop::kOfDatabase : Call::Drop::kAll;
+  if (stage.command().Flushes())
+    stage.call().drop =
+        stage.command().Is(Fanout::kFlushDatabase) ? Call::Drop::kOfDatabase : Call::Drop::kAll;
   stage.IsLast();
 }
 
@@ -307,12 +309,22 @@ void PlanScan(Stage& stage) {
 }  // namespace
 
 Plan DatabasePlanOf(const Command& command) {
-  const std::string& name = command.full_name;
-  if (name == "dbsize") return PlanDbsize;
-  if (name == "keys") return PlanKeys;
-  if (name == "scan") return PlanScan;
-  if (name == "randomkey") return PlanRandomKey;
-  return IsFlush(name) || name == "swapdb" ? PlanFlush : nullptr;
+  switch (command.spec.fanout) {
+    case Fanout::kCountKeys:
+      return PlanDbsize;
+    case Fanout::kListKeys:
+      return PlanKeys;
+    case Fanout::kScan:
+      return PlanScan;
+    case Fanout::kRandomKey:
+      return PlanRandomKey;
+    case Fanout::kFlushDatabase:
+    case Fanout::kFlushAll:
+    case Fanout::kSwapDatabases:
+      return PlanFlush;
+    default:
+      return nullptr;
+  }
 }
 
 }  // namespace torc::cluster

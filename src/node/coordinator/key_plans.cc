@@ -48,7 +48,7 @@ void EndsWith(Stage& stage, std::string kept) {
 // JSON.MGET's last argument is a path, which goes with each key.
 void AskForEachKey(Stage& stage) {
   const Words& args = stage.call().args;
-  const bool has_path = stage.name() == "json.mget";
+  const bool has_path = stage.command().spec.keys[0].last != -1;
   for (size_t i = 1; i < args.size() - (has_path ? 1 : 0); ++i) {
     Words one = {args[0], args[i]};
     if (has_path) one.push_back(args.back());
@@ -123,7 +123,7 @@ void PlanSetMany(Stage& stage) {
   const Words& args = stage.call().args;
   if (args.size() % 2 == 0) return stage.Reply(stage.ReplyWithoutKeys());
   if (SendsWhole(stage)) return;
-  const bool only_if_absent = stage.name() == "msetnx";
+  const bool only_if_absent = stage.command().Is(Fanout::kSetEachIfAbsent);
   if (stage.call().is_last_stage) {
     if (stage.PassesOnError()) return;
     return only_if_absent ? stage.ReplyInteger(1) : stage.Reply(std::string(kOkReply));
@@ -282,12 +282,25 @@ void PlanOverCopies(Stage& stage) {
 }
 
 Plan KeyPlanOf(const Command& command) {
-  const std::string& name = command.full_name;
-  if (const Plan plan = PopPlanOf(command)) return plan;
-  if (name == "mget" || name == "json.mget") return PlanGetMany;
-  if (name == "mset" || name == "msetnx") return PlanSetMany;
-  if (name == "del" || name == "unlink" || name == "exists" || name == "touch") return PlanSum;
-  return name == "smove" ? PlanMove : PlanOverCopies;
+  switch (command.spec.fanout) {
+    case Fanout::kGetEach:
+      return PlanGetMany;
+    case Fanout::kSetEach:
+    case Fanout::kSetEachIfAbsent:
+      return PlanSetMany;
+    case Fanout::kSumEach:
+      return PlanSum;
+    case Fanout::kMoveMember:
+      return PlanMove;
+    case Fanout::kMoveElement:
+      return PlanListMove;
+    case Fanout::kPopFirst:
+      return PlanPop;
+    case Fanout::kReadStreams:
+      return PlanStreamRead;
+    default:
+      return PlanOverCopies;
+  }
 }
 
 void PlanWatch(Stage& stage) {

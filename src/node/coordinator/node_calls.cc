@@ -31,10 +31,8 @@ std::string RunNodeCommand(const ShardState& state, const Step& step) {
   const std::vector<std::string_view> argv = ViewsOf(step.args);
   const Command* const command = CommandOf(*state.parts.commands, argv);
   const auto is_allowed = [&] {
-    if (step.op == Step::Op::kDigest)
-      return command->full_name == "acl|getuser" || command->full_name == "function|dump" ||
-             command->full_name == "pool|list";
-    return command->full_name == "pool|tally" ||
+    if (step.op == Step::Op::kDigest) return command->Has(kShowsMetadata);
+    return command->Has(kAnswersNodes) ||
            (NodePlanOf(*command) != nullptr && !ListensToNodes(*command));
   };
   if (command == nullptr || !is_allowed()) return std::string(kNotRunForNodes);
@@ -52,9 +50,9 @@ std::string RunNodeCommand(const ShardState& state, const Step& step) {
   }
   state.parts.shard->BeginBatch();
   RunHandler(services, proxy, *command, argv, state.parts.shard->now());
-  if (command->full_name == "slowlog|get") AddSlowlogTimes(services, &proxy);
+  if (command->Is(Fanout::kNewestEntries)) AddSlowlogTimes(services, &proxy);
   // A report does not say how many keys were asked for.
-  if (command->full_name == "hotkeys|get" && services.stats->hot_keys != nullptr) {
+  if (command->Is(Fanout::kHotKeys) && services.stats->hot_keys != nullptr) {
     const auto count = static_cast<int64_t>(services.stats->hot_keys->settings().count);
     ReplyWriter(&proxy.replies.bytes(), proxy.protocol).Integer(count);
   }

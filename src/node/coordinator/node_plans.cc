@@ -70,7 +70,7 @@ void PlanAddedArrays(Stage& stage) {
     for (size_t i = 0; i < std::min(sums.size(), elements.size()); ++i)
       sums[i] += IntegerOf(elements[i]);
   }
-  const int64_t sum_max = stage.name() == "script|exists" ? 1 : INT64_MAX;
+  const int64_t sum_max = stage.command().Is(Fanout::kOrArrays) ? 1 : INT64_MAX;
   stage.ReplyBy([&](ReplyWriter& reply) {
     reply.Array(own.size());
     for (size_t i = 0; i < own.size(); ++i) {
@@ -81,7 +81,7 @@ void PlanAddedArrays(Stage& stage) {
 
 // A node that misses a SCRIPT LOAD gets the script when it needs it (PlanFetchScript).
 void PlanEverywhere(Stage& stage) {
-  const bool may_miss_nodes = stage.name() == "script|load" || stage.name() == "pool|invalidate";
+  const bool may_miss_nodes = stage.command().Is(Fanout::kReachable);
   const Nodes nodes = may_miss_nodes ? Nodes::kAllThatAnswer : Nodes::kAll;
   if (HasAllReplies(stage, nodes)) stage.Reply(std::move(stage.answers()[0]));
 }
@@ -117,7 +117,7 @@ void PlanSharedText(Stage& stage) {
 // CLIENT TRACKING and MONITOR, before they run on the connection.
 void PlanListen(Stage& stage) {
   if (stage.number() > 0) return stage.Reply({});
-  const bool monitors = stage.name() == "monitor";
+  const bool monitors = stage.command().Is(Fanout::kMonitor);
   stage.OnNodes(Nodes::kAllThatAnswer, Step::Op::kListen,
                 {std::string(monitors ? RemoteListeners::kCommands : RemoteListeners::kKeys)});
 }
@@ -249,6 +249,23 @@ void PlanLatencyHistogram(Stage& stage) {
   });
 }
 
+// The call whose reply shows what this one has changed. Empty: the indexes.
+Words DigestedCallOf(const Call& call) {
+  switch (call.command->spec.fanout) {
+    case Fanout::kSetUser:
+      return {"ACL", "GETUSER", call.args[2]};
+    case Fanout::kDeleteUsers:
+      return {"ACL", "GETUSER", call.args.back()};
+    case Fanout::kLoadLibrary:
+    case Fanout::kChangeLibraries:
+      return {"FUNCTION", "DUMP"};
+    case Fanout::kChangePools:
+      return {"POOL", "LIST"};
+    default:
+      return {};
+  }
+}
+
 }  // namespace
 
 bool SetsSharedConfig(Argv argv) {
@@ -285,12 +302,7 @@ void AwaitSharedText(Stage& stage, std::optional<std::string> reply) {
     if (is_same || now_ms >= ParseInt64(call.memory[1]))
       return stage.Reply(std::move(call.memory[0]));
   }
-  const std::string& user = stage.name() == "acl|setuser" ? call.args[2] : call.args.back();
-  Words digested;
-  if (call.command->own_name() == "acl") digested = {"ACL", "GETUSER", user};
-  if (call.command->own_name() == "function") digested = {"FUNCTION", "DUMP"};
-  if (call.command->own_name() == "pool") digested = {"POOL", "LIST"};
-  stage.OnNodes(Nodes::kAllThatAnswer, Step::Op::kDigest, std::move(digested));
+  stage.OnNodes(Nodes::kAllThatAnswer, Step::Op::kDigest, DigestedCallOf(call));
 }
 
 void PlanAwaitSharedText(Stage& stage) {
@@ -298,61 +310,58 @@ void PlanAwaitSharedText(Stage& stage) {
 }
 
 bool ChangesSharedText(const Command& command) {
-  constexpr std::string_view kNames[] = {"acl|setuser",     "acl|deluser",    "function|load",
-                                         "function|delete", "function|flush", "function|restore",
-                                         "pool|set",        "pool|del",       "pool|load"};
-  return std::ranges::count(kNames, command.full_name) > 0 ||
+  const Fanout fanout = command.spec.fanout;
+  return (fanout >= Fanout::kSetUser && fanout <= Fanout::kChangePools) ||
          (command.spec.group == torc::Group::kSearch && command.Has(kWrite));
 }
 
 bool NeedsMetadataLock(const ShardState& state, const Command& command) {
   if (command.reach != Reach::kProcess) return false;
-  return ChangesSharedText(command) || command.full_name == "acl|load" ||
-         (IsFlush(command.full_name) && !state.parts.shard->services().process->indexes->empty());
+  return ChangesSharedText(command) || command.Has(kReloadsMetadata) ||
+         (command.Flushes() && !state.parts.shard->services().process->indexes->empty());
 }
 
 Plan NodePlanOf(const Command& command) {
   if (ChangesSharedText(command)) return PlanSharedText;
-  static constexpr std::pair<std::string_view, Plan> kPlans[] = {
-      {"publish", PlanPublish},
-      {"spublish", PlanPublish},
-      {"pubsub|channels", PlanChannels},
-      {"pubsub|shardchannels", PlanChannels},
-      {"pubsub|numsub", PlanAddedArrays},
-      {"pubsub|shardnumsub", PlanAddedArrays},
-      {"pubsub|numpat", PlanPatternCount},
-      {"script|load", PlanEverywhere},
-      {"script|flush", PlanEverywhere},
-      {"script|exists", PlanAddedArrays},
-      {"script|show", PlanAnywhere},
-      {"client|list", PlanClientList},
-      {"client|kill", PlanAnywhere},
-      {"client|unblock", PlanAnywhere},
-      {"client|pause", PlanEverywhere},
-      {"client|unpause", PlanEverywhere},
-      {"client|tracking", PlanListen},
-      {"monitor", PlanListen},
-      {"config|set", PlanConfigSet},
-      {"config|resetstat", PlanEverywhere},
-      {"config|rewrite", PlanEverywhere},
-      {"slowlog|get", PlanSlowlog},
-      {"slowlog|len", PlanAnywhere},
-      {"slowlog|reset", PlanEverywhere},
-      {"latency|histogram", PlanLatencyHistogram},
-      {"hotkeys|start", PlanHotkeysChange},
-      {"hotkeys|stop", PlanHotkeysChange},
-      {"hotkeys|reset", PlanHotkeysChange},
-      {"hotkeys|get", PlanHotkeysGet},
-      {"pool|invalidate", PlanEverywhere},
-      {"pool|curve", PlanWorkload},
-      {"pool|prefixes", PlanWorkload},
-      {"pool|stats", PlanWorkload},
-      {"acl|usage", PlanUsage},
-      {"info", PlanInfo}};
-  for (const auto& [name, plan] : kPlans) {
-    if (name == command.full_name) return plan;
+  switch (command.spec.fanout) {
+    case Fanout::kEverywhere:
+    case Fanout::kReachable:
+      return PlanEverywhere;
+    case Fanout::kAnywhere:
+      return PlanAnywhere;
+    case Fanout::kUnion:
+      return PlanChannels;
+    case Fanout::kAddArrays:
+    case Fanout::kOrArrays:
+      return PlanAddedArrays;
+    case Fanout::kJoinLines:
+      return PlanClientList;
+    case Fanout::kNewestEntries:
+      return PlanSlowlog;
+    case Fanout::kHistograms:
+      return PlanLatencyHistogram;
+    case Fanout::kPublish:
+      return PlanPublish;
+    case Fanout::kCountPatterns:
+      return PlanPatternCount;
+    case Fanout::kTrack:
+    case Fanout::kMonitor:
+      return PlanListen;
+    case Fanout::kSetConfig:
+      return PlanConfigSet;
+    case Fanout::kChangeHotKeys:
+      return PlanHotkeysChange;
+    case Fanout::kHotKeys:
+      return PlanHotkeysGet;
+    case Fanout::kUsage:
+      return PlanUsage;
+    case Fanout::kWorkload:
+      return PlanWorkload;
+    case Fanout::kInfo:
+      return PlanInfo;
+    default:
+      return nullptr;
   }
-  return nullptr;
 }
 
 }  // namespace torc::cluster

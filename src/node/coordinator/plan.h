@@ -79,7 +79,7 @@ class Stage {
   }
   int number() const { return call_->stage; }
   Argv argv() const { return argv_; }
-  const std::string& name() const { return call_->command->full_name; }
+  const Command& command() const { return *call_->command; }
   // To the steps of the stage before, in their order. Of nodes, only those that have come.
   std::vector<std::string>& answers() { return answers_; }
   ShardState& state() const { return *parts_.state; }
@@ -163,8 +163,10 @@ void PlanWatch(Stage& stage);
 void PlanCheckWatches(Stage& stage);
 // Likewise: keys, behind each "1" if the client takes what it finds.
 void PlanAwait(Stage& stage);
-// pop_plans.cc: commands that move, pop or read streams; null for others.
-Plan PopPlanOf(const Command& command);
+// pop_plans.cc
+void PlanPop(Stage& stage);
+void PlanListMove(Stage& stage);
+void PlanStreamRead(Stage& stage);
 // Replaces each "$" in the args of an XREAD by the id of its stream's last entry.
 void PlanLastIds(Stage& stage);
 // migrate_plan.cc
@@ -183,7 +185,7 @@ inline constexpr std::string_view kNotRunForNodes =
     "-ERR another node has asked for a command that this one does not run for it\r\n";
 // Its plan only prepares the nodes: the command itself runs on the connection.
 inline bool ListensToNodes(const Command& command) {
-  return command.full_name == "monitor" || command.full_name == "client|tracking";
+  return command.Is(Fanout::kMonitor) || command.Is(Fanout::kTrack);
 }
 // Of users, libraries or indexes. Inside MULTI it runs after the commit, since it must not run twice.
 bool ChangesSharedText(const Command& command);
@@ -193,10 +195,6 @@ bool NeedsMetadataLock(const ShardState& state, const Command& command);
 void PlanAwaitSharedText(Stage& stage);
 // The same as the last stages of another plan, which gives the reply in the first of them.
 void AwaitSharedText(Stage& stage, std::optional<std::string> reply);
-// In a transaction it runs behind the commit, which it would hold up.
-inline bool Pauses(const Command& command) {
-  return command.full_name == "client|pause";
-}
 // Whether a CONFIG SET changes a setting that all nodes are to share.
 bool SetsSharedConfig(Argv argv);
 // args: a digest. Loads the script on this node, if another one has it.

@@ -9,7 +9,6 @@
 #include "resp/resp_text.h"
 
 namespace torc::cluster {
-namespace {
 
 // BLPOP, BZPOPMIN, LMPOP and their kin: the first key that exists decides.
 void PlanPop(Stage& stage) {
@@ -40,8 +39,9 @@ void PlanPop(Stage& stage) {
   size_t chosen = 0;
   while (chosen < keys.size() && !serves(chosen)) ++chosen;
   if (chosen == keys.size()) return stage.Reply(call.memory[0]);
-  const bool counts_keys = stage.name().ends_with("mpop");
-  const ptrdiff_t first = counts_keys ? (stage.name()[0] == 'b' ? 3 : 2) : 1;
+  const KeySpec& named = call.command->spec.keys[0];
+  const bool counts_keys = named.find == KeySpec::Find::kKeyNum;
+  const ptrdiff_t first = named.index + named.first_key_at;
   Words args(call.args.begin(), call.args.begin() + first);
   if (counts_keys) args.back() = "1";
   args.emplace_back(keys[chosen].text);
@@ -57,7 +57,7 @@ void PlanListMove(Stage& stage) {
   if (call.is_last_stage) {
     return stage.Reply(std::move(call.memory.empty() ? stage.answers()[0] : call.memory[0]));
   }
-  const bool names_ends = stage.name().ends_with("lmove");
+  const bool names_ends = args.size() >= 5;  // name, two keys, two ends
   const bool takes_left = names_ends && EqualsIgnoreCase(args[3], "LEFT");
   const bool is_near = stage.PartitionOf(args[1]) == stage.PartitionOf(args[2]);
   const auto send_whole = [&] {
@@ -91,7 +91,7 @@ void PlanStreamRead(Stage& stage) {
   const std::optional<StreamRead> read = StreamReadOf(stage.argv());
   if (!read) return stage.Reply(stage.ReplyWithoutKeys());
   // A key that has come with another type does not end the wait of an XREAD.
-  const bool skips_others = call.has_waited && stage.name() == "xread";
+  const bool skips_others = call.has_waited && call.command->Has(kReadonly);
   if (read->has_total_limit || (read->key_count == 1 && !skips_others))
     return PlanOverCopies(stage);
   if (stage.number() == 0) {
@@ -118,8 +118,6 @@ void PlanStreamRead(Stage& stage) {
   stage.Reply((call.protocol == 2 ? EncodedArrayHead(count) : EncodedMapHead(count)) + streams);
 }
 
-}  // namespace
-
 void PlanLastIds(Stage& stage) {
   Call& call = stage.call();
   const StreamRead read = StreamReadOf(stage.argv()).value_or(StreamRead());
@@ -137,16 +135,6 @@ void PlanLastIds(Stage& stage) {
     ++count;
   }
   if (stage.number() > 0 || count == 0) stage.Reply({});
-}
-
-Plan PopPlanOf(const Command& command) {
-  constexpr std::string_view kPops[] = {"blpop", "brpop",  "bzpopmin", "bzpopmax",
-                                        "lmpop", "blmpop", "zmpop",    "bzmpop"};
-  constexpr std::string_view kMoves[] = {"lmove", "blmove", "rpoplpush", "brpoplpush"};
-  const std::string& name = command.full_name;
-  if (std::ranges::count(kPops, name) > 0) return PlanPop;
-  if (std::ranges::count(kMoves, name) > 0) return PlanListMove;
-  return name == "xread" || name == "xreadgroup" ? PlanStreamRead : nullptr;
 }
 
 }  // namespace torc::cluster

@@ -47,7 +47,7 @@ ScriptDriver::~ScriptDriver() {
 
 ScriptDriver::Progress ScriptDriver::Run() {
   CallList& calls = *parts_.calls;
-  const bool is_by_digest = parts_.command->full_name.starts_with("evalsha");
+  const bool is_by_digest = parts_.command->Has(kRunsDigest);
   if (is_by_digest && !std::exchange(has_fetched_, true) &&
       services().process->scripting->scripts().Peek((*parts_.args)[1]) == nullptr) {
     calls.Add({.plan = PlanFetchScript, .args = {(*parts_.args)[1]}});
@@ -106,8 +106,7 @@ ScriptDriver::Progress ScriptDriver::RunByGuesses() {
 }
 
 bool ScriptDriver::MayTakeStack() const {
-  return parts_.command->full_name.starts_with("eval") &&
-         parts_.commons->stack_count < kScriptStacksMax;
+  return !parts_.command->Has(kRunsFunction) && parts_.commons->stack_count < kScriptStacksMax;
 }
 
 ScriptDriver::Progress ScriptDriver::RunOnStack() {
@@ -159,7 +158,7 @@ std::string_view ScriptDriver::RefusalOf(const Session& session, const Command& 
 ScriptCalls::Answer ScriptDriver::Call(CommandContext& outer, Session& session,
                                        const Command& command, Argv argv, bool may_grow) {
   if (is_stopped_) return Answer::kStop;
-  if (command.full_name == "select") {
+  if (command.Has(kSelectsDatabase)) {
     RunHandler(services(), session, command, argv, outer.now);
     return Answer::kReplied;
   }

@@ -9,10 +9,7 @@ void PlanSearch(Stage& stage);
 // FT.DEL. A participant tries commands where there is no index, so the client's node looks that up.
 void PlanDeleteDocument(Stage& stage);
 inline bool ReadsIndexDefinitions(const Command& command) {
-  return command.spec.group == torc::Group::kSearch || command.full_name == "ft.del";
-}
-inline bool UsesCursor(const Command& command) {
-  return command.spec.parent == "ft.cursor";
+  return command.spec.group == torc::Group::kSearch || command.Is(Fanout::kDeleteDocument);
 }
 void PlanCursor(Stage& stage);
 

@@ -31,12 +31,9 @@ uint64_t OriginOf(const ShardGroupsParts& parts) {
 
 // Loading the code that is there changes nothing.
 bool ChangesLibraries(const Services& services, const Command& command, Argv argv) {
-  if (command.container == nullptr || command.own_name() != "function" ||
-      !ChangesSharedText(command))
-    return false;
+  if (!command.Is(Fanout::kLoadLibrary)) return command.Is(Fanout::kChangeLibraries);
   const auto is_given = [&](const auto& named) { return named.second.code == argv.back(); };
-  return command.full_name != "function|load" ||
-         std::ranges::none_of(services.process->scripting->functions().libraries(), is_given);
+  return std::ranges::none_of(services.process->scripting->functions().libraries(), is_given);
 }
 
 }  // namespace
@@ -83,13 +80,13 @@ std::optional<Route> TxnCoordinator::RouteOf(const Session& client, const Comman
 
 // Functions are not tried: the leader may lack a library that this node has.
 bool TxnCoordinator::MayTryInSlot(const Session& client, const Command& command, Argv argv) const {
-  const std::string_view name = command.spec.name;
   int slot = kNoSlot;
-  if (!name.starts_with("eval") || !client.standalone || client.reply_mode != ReplyMode::kOn ||
-      IsObservedHere(client) || !state_->cluster_map.Has(kFeatureShardCalls) ||
-      !SlotOfCall(command, argv, {}, &slot) || slot == kNoSlot)
+  if (command.Has(kRunsFunction) || !RunsScript(command) || !client.standalone ||
+      client.reply_mode != ReplyMode::kOn || IsObservedHere(client) ||
+      !state_->cluster_map.Has(kFeatureShardCalls) || !SlotOfCall(command, argv, {}, &slot) ||
+      slot == kNoSlot)
     return false;
-  return !name.starts_with("evalsha") ||
+  return !command.Has(kRunsDigest) ||
          state_->parts.shard->services().process->scripting->scripts().Peek(argv[1]) != nullptr;
 }
 
@@ -110,7 +107,7 @@ std::optional<Route> TxnCoordinator::RouteAcrossSlots(const Session& client, con
   int slot = kNoSlot;
   if (client.transaction == nullptr) {
     const bool fits = command.has_one_key || SlotOfCall(command, argv, {}, &slot);
-    return fits && command.full_name != "watch" ? std::nullopt : RouteOf(client, command, argv);
+    return fits && !command.Is(Fanout::kWatch) ? std::nullopt : RouteOf(client, command, argv);
   }
   // Where its commands run is decided by EXEC.
   if (!command.Has(kRunsQueue) || client.transaction->aborted) return Route();
@@ -200,8 +197,9 @@ void TxnCoordinator::AddQueue(Session& client, TxnRequest* request) const {
   for (size_t i = 0; i < queue.size(); ++i) {
     const Argv argv = queue.Args(i, &views);
     TxnRequest::Item& item = request->items.emplace_back(ItemOf(queue.command(i), argv, db));
-    // These run once, after the commit.
-    if (ChangesSharedText(*item.command) || Pauses(*item.command) || UsesCursor(*item.command))
+    // These run once, after the commit, which a pause would hold up.
+    if (ChangesSharedText(*item.command) || item.command->Has(kPausesClients) ||
+        item.command->Is(Fanout::kCursor))
       item.row = {};
     queue.selected = db;
     if (!MayDoEverything(client) && !CheckAccess(client, queue.command(i), argv).allowed()) {
@@ -210,9 +208,9 @@ void TxnCoordinator::AddQueue(Session& client, TxnRequest* request) const {
       item.refusal = EncodedError(item.row.refusal);
     } else if (ChangesLibraries(state_->parts.shard->services(), *item.command, argv)) {
       changes_libraries = true;
-    } else if (changes_libraries && item.command->full_name.starts_with("fcall")) {
+    } else if (changes_libraries && item.command->Has(kRunsFunction)) {
       item.refusal = kCallsChangedLibrary;
-    } else if (queue.command(i).full_name == "select") {
+    } else if (queue.command(i).Has(kSelectsDatabase)) {
       const int64_t index = ParseInt64(argv[1]).value_or(-1);
       const bool exists = index >= 0 && index < DatabasesOf(client, state_->parts.options->command);
       if (exists) db = DbIndex(static_cast<uint32_t>(index));
@@ -254,7 +252,7 @@ void TxnCoordinator::Begin(Session& client, const Command& command, Argv argv) {
   const uint64_t number = last_number_ += kAttemptNumbers;
   TxnRequest request = RequestOf(client, command, argv);
   if (MayTryInSlot(client, command, argv)) trials_.NoteCoordinated(argv[1]);
-  if (command.full_name == "watch") AddWatches(client, number, &request);
+  if (command.Is(Fanout::kWatch)) AddWatches(client, number, &request);
   client.cluster->coordinated = number;
   Add(number, client, std::move(request));
 }

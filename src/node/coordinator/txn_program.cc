@@ -22,7 +22,8 @@ void TxnProgram::AddPreludes() {
   const TxnRequest::Item& item = request.items[0];
   calls_.Add(
       {.plan = PlanAwait, .args = request.awaited, .db = item.db, .interest = request.interest});
-  if (item.command->full_name == "xread" && std::ranges::count(item.args, "$") > 0) {
+  if (item.command->Is(Fanout::kReadStreams) && item.command->Has(kReadonly) &&
+      std::ranges::count(item.args, "$") > 0) {
     last_ids_call_ = calls_.size();
     calls_.Add({.plan = PlanLastIds, .args = item.args, .db = item.db});
   }
@@ -167,7 +168,7 @@ void TxnProgram::Publish() {
       tell_nodes({.op = Step::Op::kPublish, .args = call.args}, true);
   }
   for (const TxnRequest::Item& item : parts_.request->items) {
-    if (parts_.request->is_queue && Pauses(*item.command) && item.refusal.empty())
+    if (parts_.request->is_queue && item.command->Has(kPausesClients) && item.refusal.empty())
       tell_nodes({.op = Step::Op::kNodeCommand, .args = item.args}, false);
   }
 }

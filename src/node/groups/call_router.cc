@@ -7,7 +7,6 @@
 #include "command/dispatch/dispatcher.h"
 #include "command/session/session.h"
 #include "command/session/transaction.h"
-#include "features/keys/match_deletion.h"
 #include "node/available/available_node.h"
 #include "node/coordinator/txn_coordinator.h"
 #include "node/driver_bug.h"
@@ -282,8 +281,7 @@ Route CallRouter::JudgeNotLed(Session& session, const Command& command, Argv arg
     state_->copy_reads.RetryAt(state_->parts.now().value() + CopyReads::kPatienceUs);
     return Route::Parked(WaitCause::kLeader);
   }
-  // Any node may start a CLUSTERSCAN.
-  if (command.spec.name == "clusterscan" && argv[1] == "0") return {};
+  if (command.Has(kStartsAnywhere) && argv[1] == "0") return {};
   return JudgeElsewhere(session, command, came_us);
 }
 
@@ -293,14 +291,14 @@ Route CallRouter::JudgeWithoutSlot(Session& session, const Command& command, Arg
     if (came_us && route->kind == Route::Kind::kParked) session.cluster->waits_since_us = came_us;
     return *route;
   }
-  const bool is_of_cluster = command.spec.group == torc::Group::kSearch || IsMatchDeletion(command);
+  const bool is_of_cluster =
+      command.spec.group == torc::Group::kSearch || command.Is(Fanout::kDeleteMatches);
   if (is_of_cluster && session.transaction == nullptr) {
     if (const auto route = coordinator_->RouteOf(session, command, argv)) return *route;
   }
   const bool publishes = command.Has(kPubsub) && command.Has(kMayReplicate) && !session.visiting;
   if (publishes && state_->parts.shared_state->messages_out.is_full())
     return Route::Parked(WaitCause::kMessages);
-  if (command.spec.name == "readonly") ClusterPartOf(session, state_->parts).said_readonly = true;
   if (command.Has(kAllPartitions) && session.transaction == nullptr && !session.visiting) {
     const Route route = JudgeWholeNode(session, command, argv, came_us);
     if (!route.is_local()) return route;
@@ -337,7 +335,7 @@ Route CallRouter::JudgeElsewhere(Session& session, const Command& command,
     if (!session.reads_copy) NoteRefused(session);
     return Elsewhere(partition);
   }
-  if (state_->parts.forwards && command.full_name.starts_with("fcall")) {
+  if (state_->parts.forwards && command.Has(kRunsFunction)) {
     // A library that was just loaded here may not have reached the node that runs the call yet.
     const int64_t now_us = state_->parts.now().value();
     if (metadata_->has_pending() ||

@@ -32,7 +32,7 @@ bool IsDrained(const ClusterMap& cluster_map) {
 bool IsFlushCall(const Command& command, Argv argv) {
   const bool fits = argv.size() == 1 || (argv.size() == 2 && (EqualsIgnoreCase(argv[1], "SYNC") ||
                                                               EqualsIgnoreCase(argv[1], "ASYNC")));
-  return IsFlush(command.full_name) && fits;
+  return command.Flushes() && fits;
 }
 
 }  // namespace
@@ -55,7 +55,7 @@ CopyReads::Verdict CallRouter::JudgeFormerLead(const CopyReads::Read& read) {
 
 Route CallRouter::JudgeWholeNode(Session& session, const Command& command, Argv argv,
                                  std::optional<int64_t> came_us) {
-  const bool is_scan = command.full_name == "scan";
+  const bool is_scan = command.Is(Fanout::kScan);
   if (!is_scan && !IsFlushCall(command, argv)) return {};
   ClusterSession& client = SessionOf(session);
   if (!came_us) {
@@ -77,7 +77,7 @@ Route CallRouter::JudgeWholeNode(Session& session, const Command& command, Argv 
   } else if (is_scan) {
     route = JudgeScan(argv, since_us);
   } else {
-    const auto db = command.full_name == "flushdb" ? std::optional(session.db) : std::nullopt;
+    const auto db = command.Is(Fanout::kFlushDatabase) ? std::optional(session.db) : std::nullopt;
     route = JudgeFlush(client, db, since_us);
     if (route.is_local() && state_->parts.shard->exclusive() && state_->available.Flushes(db))
       route = FlushAvailable(session, db);

@@ -26,8 +26,7 @@ std::optional<MonoUs> CallRouter::LockedSince(const Command& command, Argv argv,
   LockSet needed;
   std::optional<MonoUs> since;
   const bool is_script = RunsScript(command) && touches == Touches::kWhatItMay;
-  if (IsFlush(command.full_name) || (is_script && slot == kNoSlot) ||
-      ReadsByPattern(command, argv)) {
+  if (command.Flushes() || (is_script && slot == kNoSlot) || ReadsByPattern(command, argv)) {
     needed.AddWhole(LockMode::kExclusive);
     state_->ForEachHeld([&](ShardState& shard) {
       for (const PartitionId partition : shard.locks.Partitions()) {

@@ -65,7 +65,7 @@ bool LocalReads::Covers(const Session& session, const Command& command) const {
     return false;
   // EXISTS, TYPE, TTL and their kin, which leave the access clock alone.
   const bool only_looks = command.spec.group == torc::Group::kGeneric && command.Has(kFast) &&
-                          command.spec.name != "touch";
+                          !command.Has(kTouchesKeys);
   return (only_looks || IsOfTimelessType(command)) && state_->parts.options->reads_by_lease &&
          session.tracking == nullptr && session.forward_round == 0 && !session.reads_copy &&
          !state_->parts.shard->services().process->monitors->any();

@@ -30,19 +30,18 @@ constexpr std::string_view kNotWritten =
 constexpr std::string_view kModeChanges = "TRYAGAIN the policy of this key is being changed";
 constexpr int64_t kHeldRetryUs = 2000;
 
-// They do to each of their keys what they would do to it alone.
+// Whether the command does to each of its keys what it would do to that key alone.
 bool SplitsByKey(const Command& command) {
-  constexpr std::string_view kNames[] = {"mget", "mset", "del", "unlink", "exists", "touch"};
-  return std::ranges::count(kNames, command.full_name) > 0;
+  return IsSplitByKey(command) && !command.Is(Fanout::kUsual);
 }
 
 std::optional<DbIndex> FlushedBy(const Command& command, DbIndex db) {
-  return command.full_name == "flushdb" ? std::optional(db) : std::nullopt;
+  return command.Is(Fanout::kFlushDatabase) ? std::optional(db) : std::nullopt;
 }
 
 // Without the directive it leaves them alone, as in earlier releases.
 bool SwapsAvailableKeys(const ShardState& state, const Command& command, Argv argv) {
-  if (command.full_name != "swapdb" || !state.parts.live->available_removable) return false;
+  if (!command.Is(Fanout::kSwapDatabases) || !state.parts.live->available_removable) return false;
   return std::ranges::any_of(state.cluster_map.policy->rules, [&](const AvailableRule& rule) {
     return (ParseUint64(argv[1]) == rule.db.value()) != (ParseUint64(argv[2]) == rule.db.value());
   });
@@ -52,8 +51,7 @@ bool SwapsAvailableKeys(const ShardState& state, const Command& command, Argv ar
 std::optional<KeyMode> ModeOfCall(const RuleTable& rules, DbIndex db, const Command& command,
                                   Argv argv, const KeyRef& hint) {
   if ((command.spec.keys[0].use & kKeyNotKey) != 0) return KeyMode::kStrong;
-  const DbIndex target =
-      command.spec.group == torc::Group::kGeneric ? TargetDb(db, command, argv) : db;
+  const DbIndex target = TargetDb(db, command, argv);
   if (command.has_one_key && hint.text.data() != nullptr && target == db) {
     return rules.Find(db, hint.text).mode();
   }
@@ -106,8 +104,7 @@ available::Copies CopiesFor(WriteCopies wanted, const ShardState& state) {
 // --- Whether a call runs here
 
 bool ShardAvailable::AreAllStrong(DbIndex db, const Command& command, Argv argv) const {
-  if (command.Has(kAllPartitions) && IsFlush(command.full_name))
-    return !Flushes(FlushedBy(command, db));
+  if (command.Flushes()) return !Flushes(FlushedBy(command, db));
   if (SwapsAvailableKeys(state_, command, argv)) return false;
   return ModeOfCall(pools_->rules(), db, command, argv, {}) == KeyMode::kStrong;
 }
@@ -117,10 +114,10 @@ bool ShardAvailable::AreAllAvailable(DbIndex db, const Command& command, Argv ar
 }
 
 bool ShardAvailable::IsIdempotent(const Command& command, Argv argv) const {
-  using enum AvailableCommand::Change;
-  const AvailableCommand& how = *state_.parts.available->FormOf(command).how;
+  using enum ItemChange;
+  const AvailableSpec& how = *state_.parts.available->FormOf(command).how;
   const bool is_blind =
-      how.change == kRemove ? how.parts != PartWords::kRange : how.name != "bitop";
+      how.change == kRemove ? how.parts != PartWords::kRange : !how.depends_on_values;
   return how.change <= kExpiry && is_blind && !IsConditional(how, argv) &&
          !IncrementsReal(how, argv);
 }
@@ -130,9 +127,9 @@ bool ShardAvailable::IsIdempotent(const Command& command, Argv argv) const {
                                                              const KeyRef& key) {
   if (&state_.Of(key.partition) != &state_ || is_owned_[key.partition.value()] == 0) return nullptr;
   const AvailableNode& node = *state_.parts.available;
-  const AvailableCommand* const how = node.FormOf(command).how;
+  const AvailableSpec* const how = node.FormOf(command).how;
   AvailableValues& values = vnode_->values();
-  const bool is_plain = how != nullptr && how->change == AvailableCommand::Change::kNone &&
+  const bool is_plain = how != nullptr && how->change == ItemChange::kNone &&
                         session.reads.copies == ReadCopies::kConfigured &&
                         !session.takes_attributes && !node.is_broken() &&
                         !state_.parts.options->notifications.any() && !values.copier().is_busy() &&
@@ -154,7 +151,7 @@ Route ShardAvailable::Judge(Session& session, const Command& command, Argv argv,
   if (mode == KeyMode::kChanging || session.visiting) return Route::Refused(kModeChanges);
   state_.slot = kNoSlot;
   if (session.transaction != nullptr) return Route::Refused(kAvailableInTransaction);
-  const AvailableCommand* const how = state_.parts.available->FormOf(command).how;
+  const AvailableSpec* const how = state_.parts.available->FormOf(command).how;
   if (how == nullptr)
     return Refuse(command, std::string(kNotOnTheseKeys).append(WhyNotAvailable(command)));
   if (!state_.parts.live->available_conditions && IsConditional(*how, argv))
@@ -199,10 +196,10 @@ Route ShardAvailable::JudgeStrong(const Session& session, const Command& command
   if (SwapsAvailableKeys(state_, command, argv))
     return Refuse(command, std::string(kNotOnTheseKeys)
                                .append("what another node writes meanwhile would stay behind"));
-  if (!command.Has(kAllPartitions) || !IsFlush(command.full_name)) return {};
+  if (!command.Flushes()) return {};
   if (state_.parts.available->is_broken() && Flushes(FlushedBy(command, session.db)))
     return Route::Refused(kNotWritten);
-  const bool would_remove_nothing = command.full_name == "flushdb" &&
+  const bool would_remove_nothing = command.Is(Fanout::kFlushDatabase) &&
                                     pools_->rules().Find(session.db, "").is_available() &&
                                     !MayRemoveKeys();
   if (!would_remove_nothing) return {};
@@ -341,7 +338,7 @@ std::string ShardAvailable::Serve(const Step& step) {
   if (command == nullptr || !in_use()) return EncodedError(kModeChanges);
   if (state_.parts.available->is_broken()) return EncodedError(kNotWritten);
   const WriteCopies copies = step.copies();
-  if (IsFlush(command->full_name)) {
+  if (command->Flushes()) {
     const auto slot = std::clamp<int64_t>(ParseInt64(argv.back()).value_or(0), 0, kSlotCount);
     const auto any = [](PartitionId /*partition*/) { return true; };
     return EncodedInteger(Flush(FlushedBy(*command, step.db), any, static_cast<int>(slot), copies));

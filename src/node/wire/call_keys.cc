@@ -43,8 +43,7 @@ std::vector<std::string_view> SortPatterns(Argv argv) {
 }
 
 bool ReadsByPattern(const Command& command, Argv argv) {
-  return (command.full_name == "sort" || command.full_name == "sort_ro") &&
-         !SortPatterns(argv).empty();
+  return command.Is(Fanout::kSort) && !SortPatterns(argv).empty();
 }
 
 const Command* CommandOf(const CommandRegistry& commands, Argv argv) {

@@ -169,7 +169,8 @@ constexpr CommandSpec kBitop = {
     .keys = {OneKey(2, kKeyOverwrite | kKeyUpdate), KeyRange(3, -1, 1, kKeyReadOnly | kKeyAccess)},
     .syntax = "<AND | OR | XOR | NOT | DIFF | DIFF1 | ANDOR | ONE> destkey key [key ...]",
     .complexity = "O(N)",
-    .summary = "Combines strings bit by bit and stores the result."};
+    .summary = "Combines strings bit by bit and stores the result.",
+    .available = {.change = ItemChange::kSet, .depends_on_values = true}};
 
 }  // namespace
 

@@ -56,7 +56,8 @@ constexpr CommandSpec kGeoadd = {
     .keys = {OneKey(1, kKeyReadWrite | kKeyUpdate)},
     .syntax = "key [NX | XX] [CH] longitude latitude member [longitude latitude member ...]",
     .complexity = "O(log N) for each member",
-    .summary = "Adds places to a sorted set, or moves them."};
+    .summary = "Adds places to a sorted set, or moves them.",
+    .available = {.change = ItemChange::kSet, .parts = PartWords::kPlaces, .options_at = 2}};
 
 void Geopos(CommandContext& context, ArgCursor args) {
   const GeoKey geo = ReadGeo(context, context.Key(args.Key()));

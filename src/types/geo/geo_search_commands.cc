@@ -365,7 +365,8 @@ constexpr CommandSpec kGeosearchstore = {
         "longitude latitude [longitude latitude ...]> [ASC | DESC] [COUNT count [ANY]] "
         "[STOREDIST]",
     .complexity = "O(N + log M) with N the members in the cells that cover the shape, of M in all",
-    .summary = "Stores members within a circle, a box or a polygon."};
+    .summary = "Stores members within a circle, a box or a polygon.",
+    .available = {.change = ItemChange::kReplace}};
 
 void Georadius(CommandContext& context, ArgCursor args) {
   Search(context, args, SearchForm::kRadius);

@@ -130,16 +130,18 @@ void ExpireFields(CommandContext& context, ArgCursor args, ExpiryUnit unit) {
 
 constexpr CommandSpec ExpireSpec(std::string_view name, std::string_view syntax,
                                  std::string_view summary) {
-  return {.name = name,
-          .arity = AtLeast(6),
-          .group = Group::kHash,
-          .since = "7.4.0",
-          .flags = kWrite | kFast,
-          .acl = kAclHash,
-          .keys = {OneKey(1, kKeyReadWrite | kKeyUpdate)},
-          .syntax = syntax,
-          .complexity = "O(1) for each field",
-          .summary = summary};
+  return {
+      .name = name,
+      .arity = AtLeast(6),
+      .group = Group::kHash,
+      .since = "7.4.0",
+      .flags = kWrite | kFast,
+      .acl = kAclHash,
+      .keys = {OneKey(1, kKeyReadWrite | kKeyUpdate)},
+      .syntax = syntax,
+      .complexity = "O(1) for each field",
+      .summary = summary,
+      .available = {.change = ItemChange::kExpiry, .parts = PartWords::kCounted, .options_at = 3}};
 }
 
 void Hexpire(CommandContext& context, ArgCursor args) {
@@ -266,16 +268,18 @@ void Hpersist(CommandContext& context, ArgCursor args) {
   if (!changed.empty()) context.ChangedParts(EventClass::kHash, "hpersist", key.text, changed);
 }
 
-constexpr CommandSpec kHpersist = {.name = "hpersist",
-                                   .arity = AtLeast(5),
-                                   .group = Group::kHash,
-                                   .since = "7.4.0",
-                                   .flags = kWrite | kFast,
-                                   .acl = kAclHash,
-                                   .keys = {OneKey(1, kKeyReadWrite | kKeyUpdate)},
-                                   .syntax = "key FIELDS numfields field [field ...]",
-                                   .complexity = "O(1) for each field",
-                                   .summary = "Removes the deadlines of fields."};
+constexpr CommandSpec kHpersist = {
+    .name = "hpersist",
+    .arity = AtLeast(5),
+    .group = Group::kHash,
+    .since = "7.4.0",
+    .flags = kWrite | kFast,
+    .acl = kAclHash,
+    .keys = {OneKey(1, kKeyReadWrite | kKeyUpdate)},
+    .syntax = "key FIELDS numfields field [field ...]",
+    .complexity = "O(1) for each field",
+    .summary = "Removes the deadlines of fields.",
+    .available = {.change = ItemChange::kExpiry, .parts = PartWords::kCounted}};
 
 }  // namespace
 

@@ -180,7 +180,8 @@ constexpr CommandSpec kHgetex = {
         "key [EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT "
         "unix-time-milliseconds | PERSIST] FIELDS numfields field [field ...]",
     .complexity = "O(1) for each field",
-    .summary = "Returns the values of fields and sets or removes their deadlines."};
+    .summary = "Returns the values of fields and sets or removes their deadlines.",
+    .available = {.change = ItemChange::kExpiry, .parts = PartWords::kCounted}};
 
 // --- HSETEX
 
@@ -275,7 +276,8 @@ constexpr CommandSpec kHsetex = {
         "key [NX | XX] [FNX | FXX] [EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT "
         "unix-time-milliseconds | KEEPTTL] FIELDS numfields field value [field value ...]",
     .complexity = "O(1) for each pair",
-    .summary = "Sets fields together with a deadline."};
+    .summary = "Sets fields together with a deadline.",
+    .available = {.change = ItemChange::kSet, .parts = PartWords::kCountedPairs, .options_at = 2}};
 
 // --- HGETDEL
 
@@ -289,16 +291,19 @@ void Hgetdel(CommandContext& context, ArgCursor args) {
   ReplyAndDelete(context, hash, fields);
 }
 
-constexpr CommandSpec kHgetdel = {.name = "hgetdel",
-                                  .arity = AtLeast(5),
-                                  .group = Group::kHash,
-                                  .since = "8.0.0",
-                                  .flags = kWrite | kFast,
-                                  .acl = kAclHash,
-                                  .keys = {OneKey(1, kKeyReadWrite | kKeyAccess | kKeyDelete)},
-                                  .syntax = "key FIELDS numfields field [field ...]",
-                                  .complexity = "O(1) for each field",
-                                  .summary = "Returns the values of fields and deletes them."};
+constexpr CommandSpec kHgetdel = {
+    .name = "hgetdel",
+    .arity = AtLeast(5),
+    .group = Group::kHash,
+    .since = "8.0.0",
+    .flags = kWrite | kFast,
+    .acl = kAclHash,
+    .keys = {OneKey(1, kKeyReadWrite | kKeyAccess | kKeyDelete)},
+    .syntax = "key FIELDS numfields field [field ...]",
+    .complexity = "O(1) for each field",
+    .summary = "Returns the values of fields and deletes them.",
+    .available = {
+        .change = ItemChange::kRemove, .parts = PartWords::kCounted, .is_conditional = true}};
 
 }  // namespace
 

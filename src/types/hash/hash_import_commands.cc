@@ -20,7 +20,8 @@ constexpr CommandSpec kHimport = {
     .since = "8.10.0",
     .help_since = "8.10.0",
     .complexity = "Depends on the subcommand.",
-    .summary = "A container for commands that set hashes of the same fields."};
+    .summary = "A container for commands that set hashes of the same fields.",
+    .fanout = Fanout::kUnsupported};
 
 void HimportPrepare(CommandContext& context, ArgCursor args) {
   const std::string_view name = args.Next();

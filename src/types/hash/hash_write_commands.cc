@@ -40,35 +40,39 @@ void Hset(CommandContext& context, ArgCursor args) {
   if (created) context.reply.Integer(static_cast<int64_t>(*created));
 }
 
-constexpr CommandSpec kHset = {.name = "hset",
-                               .arity = AtLeast(4),
-                               .group = Group::kHash,
-                               .since = "2.0.0",
-                               .flags = kWrite | kDenyOom | kFast,
-                               .acl = kAclHash,
-                               .keys = {OneKey(1, kKeyReadWrite | kKeyUpdate)},
-                               .part = 2,
-                               .syntax = "key field value [field value ...]",
-                               .complexity = "O(1) for each pair",
-                               .summary = "Sets fields of a hash and counts the new ones."};
+constexpr CommandSpec kHset = {
+    .name = "hset",
+    .arity = AtLeast(4),
+    .group = Group::kHash,
+    .since = "2.0.0",
+    .flags = kWrite | kDenyOom | kFast,
+    .acl = kAclHash,
+    .keys = {OneKey(1, kKeyReadWrite | kKeyUpdate)},
+    .part = 2,
+    .syntax = "key field value [field value ...]",
+    .complexity = "O(1) for each pair",
+    .summary = "Sets fields of a hash and counts the new ones.",
+    .available = {.change = ItemChange::kSet, .parts = PartWords::kPairs}};
 
 void Hmset(CommandContext& context, ArgCursor args) {
   if (SetPairs(context, args)) context.reply.Ok();
 }
 
-constexpr CommandSpec kHmset = {.name = "hmset",
-                                .arity = AtLeast(4),
-                                .group = Group::kHash,
-                                .since = "2.0.0",
-                                .flags = kWrite | kDenyOom | kFast,
-                                .acl = kAclHash,
-                                .keys = {OneKey(1, kKeyReadWrite | kKeyUpdate)},
-                                .part = 2,
-                                .syntax = "key field value [field value ...]",
-                                .complexity = "O(1) for each pair",
-                                .summary = "Sets fields of a hash.",
-                                .deprecated_since = "4.0.0",
-                                .replaced_by = "`HSET` with multiple field-value pairs"};
+constexpr CommandSpec kHmset = {
+    .name = "hmset",
+    .arity = AtLeast(4),
+    .group = Group::kHash,
+    .since = "2.0.0",
+    .flags = kWrite | kDenyOom | kFast,
+    .acl = kAclHash,
+    .keys = {OneKey(1, kKeyReadWrite | kKeyUpdate)},
+    .part = 2,
+    .syntax = "key field value [field value ...]",
+    .complexity = "O(1) for each pair",
+    .summary = "Sets fields of a hash.",
+    .deprecated_since = "4.0.0",
+    .replaced_by = "`HSET` with multiple field-value pairs",
+    .available = {.change = ItemChange::kSet, .parts = PartWords::kPairs}};
 
 void Hsetnx(CommandContext& context, ArgCursor args) {
   const KeyRef key = context.Key(args.Key());
@@ -84,17 +88,19 @@ void Hsetnx(CommandContext& context, ArgCursor args) {
   context.reply.Integer(1);
 }
 
-constexpr CommandSpec kHsetnx = {.name = "hsetnx",
-                                 .arity = Exactly(4),
-                                 .group = Group::kHash,
-                                 .since = "2.0.0",
-                                 .flags = kWrite | kDenyOom | kFast,
-                                 .acl = kAclHash,
-                                 .keys = {OneKey(1, kKeyReadWrite | kKeyInsert)},
-                                 .part = 2,
-                                 .syntax = "key field value",
-                                 .complexity = "O(1)",
-                                 .summary = "Sets a field of a hash that does not exist yet."};
+constexpr CommandSpec kHsetnx = {
+    .name = "hsetnx",
+    .arity = Exactly(4),
+    .group = Group::kHash,
+    .since = "2.0.0",
+    .flags = kWrite | kDenyOom | kFast,
+    .acl = kAclHash,
+    .keys = {OneKey(1, kKeyReadWrite | kKeyInsert)},
+    .part = 2,
+    .syntax = "key field value",
+    .complexity = "O(1)",
+    .summary = "Sets a field of a hash that does not exist yet.",
+    .available = {.change = ItemChange::kSet, .parts = PartWords::kFirst, .is_conditional = true}};
 
 void Hdel(CommandContext& context, ArgCursor args) {
   const KeyRef key = context.Key(args.Key());
@@ -120,17 +126,19 @@ void Hdel(CommandContext& context, ArgCursor args) {
   context.reply.Integer(static_cast<int64_t>(removed));
 }
 
-constexpr CommandSpec kHdel = {.name = "hdel",
-                               .arity = AtLeast(3),
-                               .group = Group::kHash,
-                               .since = "2.0.0",
-                               .flags = kWrite | kFast,
-                               .acl = kAclHash,
-                               .keys = {OneKey(1, kKeyReadWrite | kKeyDelete)},
-                               .part = 2,
-                               .syntax = "key field [field ...]",
-                               .complexity = "O(1) for each field",
-                               .summary = "Removes fields of a hash."};
+constexpr CommandSpec kHdel = {
+    .name = "hdel",
+    .arity = AtLeast(3),
+    .group = Group::kHash,
+    .since = "2.0.0",
+    .flags = kWrite | kFast,
+    .acl = kAclHash,
+    .keys = {OneKey(1, kKeyReadWrite | kKeyDelete)},
+    .part = 2,
+    .syntax = "key field [field ...]",
+    .complexity = "O(1) for each field",
+    .summary = "Removes fields of a hash.",
+    .available = {.change = ItemChange::kRemove, .parts = PartWords::kEach}};
 
 // --- Fields as numbers
 
@@ -169,7 +177,8 @@ constexpr CommandSpec kHincrby = {
     .part = 2,
     .syntax = "key field increment",
     .complexity = "O(1)",
-    .summary = "Adds a number to a field that is an integer; a missing one counts as 0."};
+    .summary = "Adds a number to a field that is an integer; a missing one counts as 0.",
+    .available = {.change = ItemChange::kIncrement, .parts = PartWords::kFirst}};
 
 // The sum is replayed, not the addition: another machine's long double may round otherwise.
 void ReplaySum(CommandContext& context, std::string_view key, std::string_view field,
@@ -223,7 +232,8 @@ constexpr CommandSpec kHincrbyfloat = {
     .part = 2,
     .syntax = "key field increment",
     .complexity = "O(1)",
-    .summary = "Adds a number with decimals to a field; a missing one counts as 0."};
+    .summary = "Adds a number with decimals to a field; a missing one counts as 0.",
+    .available = {.change = ItemChange::kIncrementReal, .parts = PartWords::kFirst}};
 
 }  // namespace
 

@@ -94,7 +94,8 @@ constexpr CommandSpec kPfadd = {
     .keys = {OneKey(1, kKeyReadWrite | kKeyInsert)},
     .syntax = "key [element [element ...]]",
     .complexity = "O(1) to add every element.",
-    .summary = "Adds elements to a HyperLogLog, making it if there is none."};
+    .summary = "Adds elements to a HyperLogLog, making it if there is none.",
+    .available = {.change = ItemChange::kSet}};
 
 // The union of the keys' registers; nothing, and a reply, if one is no HyperLogLog.
 struct Union {
@@ -188,7 +189,8 @@ constexpr CommandSpec kPfmerge = {.name = "pfmerge",
                                            KeyRange(2, -1, 1, kKeyReadOnly | kKeyAccess)},
                                   .syntax = "destkey [sourcekey [sourcekey ...]]",
                                   .complexity = "O(N) with N keys.",
-                                  .summary = "Makes a key the union of itself and others."};
+                                  .summary = "Makes a key the union of itself and others.",
+                                  .available = {.change = ItemChange::kSet}};
 
 }  // namespace
 

@@ -7,9 +7,14 @@
 // An item gets its CAS value when a client first asks for it, so a read may write. Effects are those
 // of plain strings, followed by MC.MARK if there is a header.
 
+#include <string_view>
+
 namespace torc {
 
 class CommandRegistry;
+
+// AvailableSpec::refusal of these commands.
+inline constexpr std::string_view kKeepNoItems = "they keep no flags or CAS values";
 
 void RegisterItemReadCommands(CommandRegistry& registry);
 void RegisterItemWriteCommands(CommandRegistry& registry);

@@ -38,7 +38,8 @@ constexpr CommandSpec kMcGet = {.name = "mc.get",
                                 .keys = {OneKey(1, kKeyReadOnly | kKeyAccess)},
                                 .syntax = "key",
                                 .complexity = "O(1)",
-                                .summary = "Returns a string and its memcached flags."};
+                                .summary = "Returns a string and its memcached flags.",
+                                .available = {.refusal = kKeepNoItems}};
 
 // Whether a read may change an item's header here. Where it may not, no write is taken either.
 bool MayMark(const CommandContext& context) {
@@ -136,7 +137,8 @@ constexpr CommandSpec kMcGets = {
     .keys = {OneKey(1, kKeyReadWrite | kKeyAccess)},
     .syntax = "key flags",
     .complexity = "O(1)",
-    .summary = "Returns a string with its memcached flags, CAS value and state."};
+    .summary = "Returns a string with its memcached flags, CAS value and state.",
+    .available = {.refusal = kKeepNoItems}};
 
 constexpr CommandSpec kMcGat = {.name = "mc.gat",
                                 .arity = Exactly(3),
@@ -147,7 +149,8 @@ constexpr CommandSpec kMcGat = {.name = "mc.gat",
                                 .keys = {OneKey(1, kKeyReadWrite | kKeyAccess | kKeyUpdate)},
                                 .syntax = "key flags",
                                 .complexity = "O(1)",
-                                .summary = "Like MC.GETS, and changes how long the key lives."};
+                                .summary = "Like MC.GETS, and changes how long the key lives.",
+                                .available = {.refusal = kKeepNoItems}};
 
 constexpr CommandSpec kMcVivify = {.name = "mc.vivify",
                                    .arity = Exactly(3),
@@ -158,7 +161,8 @@ constexpr CommandSpec kMcVivify = {.name = "mc.vivify",
                                    .keys = {OneKey(1, kKeyReadWrite | kKeyAccess | kKeyUpdate)},
                                    .syntax = "key flags",
                                    .complexity = "O(1)",
-                                   .summary = "Like MC.GAT, and creates a missing key as empty."};
+                                   .summary = "Like MC.GAT, and creates a missing key as empty.",
+                                   .available = {.refusal = kKeepNoItems}};
 
 }  // namespace
 

@@ -102,7 +102,8 @@ constexpr CommandSpec kMcSet = {
     .keys = {OneKey(1, kKeyReadWrite | kKeyUpdate)},
     .syntax = "key flags value",
     .complexity = "O(N) with N the size of the value",
-    .summary = "Stores, compares and stores, appends or prepends by memcached's rules."};
+    .summary = "Stores, compares and stores, appends or prepends by memcached's rules.",
+    .available = {.refusal = kKeepNoItems}};
 
 // With x the item stays without its value, and with I it is stale until somebody recaches it.
 void McDel(CommandContext& context, ArgCursor /*args*/) {
@@ -136,7 +137,8 @@ constexpr CommandSpec kMcDel = {.name = "mc.del",
                                 .keys = {OneKey(1, kKeyReadWrite | kKeyDelete)},
                                 .syntax = "key flags",
                                 .complexity = "O(1)",
-                                .summary = "Deletes a key, or marks its string as stale."};
+                                .summary = "Deletes a key, or marks its string as stale.",
+                                .available = {.refusal = kKeepNoItems}};
 
 // The number is unsigned: an increment wraps at 64 bits, and a decrement stops at 0.
 void McIncr(CommandContext& context, ArgCursor /*args*/) {
@@ -177,7 +179,8 @@ constexpr CommandSpec kMcIncr = {.name = "mc.incr",
                                  .keys = {OneKey(1, kKeyReadWrite | kKeyAccess | kKeyUpdate)},
                                  .syntax = "key flags",
                                  .complexity = "O(1)",
-                                 .summary = "Increments or decrements by memcached's rules."};
+                                 .summary = "Increments or decrements by memcached's rules.",
+                                 .available = {.refusal = kKeepNoItems}};
 
 void McMark(CommandContext& context, ArgCursor args) {
   ItemAccess access(context);
@@ -208,7 +211,8 @@ constexpr CommandSpec kMcMark = {
     .keys = {OneKey(1, kKeyReadWrite | kKeyUpdate)},
     .syntax = "key flags cas marks",
     .complexity = "O(N) with N the size of the value",
-    .summary = "Sets a string's memcached flags, CAS value and state, as logs and replicas do."};
+    .summary = "Sets a string's memcached flags, CAS value and state, as logs and replicas do.",
+    .available = {.refusal = kKeepNoItems}};
 
 }  // namespace
 

@@ -170,7 +170,8 @@ constexpr CommandSpec kJsonMget =
                                  .arity = AtLeast(3),
                                  .keys = {KeyRange(1, -2, 1, kKeyReadOnly | kKeyAccess)},
                                  .syntax = "key [key ...] path",
-                                 .summary = "Returns the values at a path in several documents."});
+                                 .summary = "Returns the values at a path in several documents.",
+                                 .fanout = Fanout::kGetEach});
 
 // What a command replies where there is no value.
 enum class IfMissing : uint8_t { kError, kNull, kNullIfLegacy, kZeroOrEmpty };

@@ -59,7 +59,8 @@ constexpr CommandSpec kLmove = {
              OneKey(2, kKeyReadWrite | kKeyInsert)},
     .syntax = "source destination <LEFT | RIGHT> <LEFT | RIGHT>",
     .complexity = "O(1)",
-    .summary = "Moves an element from an end of a list to an end of another."};
+    .summary = "Moves an element from an end of a list to an end of another.",
+    .fanout = Fanout::kMoveElement};
 
 void Rpoplpush(CommandContext& context, ArgCursor args) {
   const KeyRef from = context.Key(args.Key());
@@ -80,7 +81,8 @@ constexpr CommandSpec kRpoplpush = {
     .complexity = "O(1)",
     .summary = "Moves the last element of a list to the head of another.",
     .deprecated_since = "6.2.0",
-    .replaced_by = "`LMOVE` with the `RIGHT` and `LEFT` arguments"};
+    .replaced_by = "`LMOVE` with the `RIGHT` and `LEFT` arguments",
+    .fanout = Fanout::kMoveElement};
 
 }  // namespace
 

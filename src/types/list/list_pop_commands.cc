@@ -141,7 +141,8 @@ constexpr CommandSpec kLmpop = {
     .keys = {CountedKeys(1, kKeyReadWrite | kKeyAccess | kKeyDelete)},
     .syntax = "numkeys key [key ...] <LEFT | RIGHT> [COUNT count]",
     .complexity = "O(N+M) with N the keys and M the elements removed",
-    .summary = "Removes elements from the first of several lists that has any."};
+    .summary = "Removes elements from the first of several lists that has any.",
+    .fanout = Fanout::kPopFirst};
 
 }  // namespace
 

@@ -113,7 +113,8 @@ std::string UnansweredCursorRequest(const Services& services, std::string_view r
 }
 
 void RegisterCursorCommands(CommandRegistry& registry) {
-  registry.Add(SearchSpec("ft.cursor", AtLeast(2), 0, "", "Reads the rest of an aggregation."),
+  registry.Add(With(Fanout::kCursor, SearchSpec("ft.cursor", AtLeast(2), 0, "",
+                                                "Reads the rest of an aggregation.")),
                nullptr);
   for (CommandSpec spec :
        {SearchSpec("read", AtLeast(4), kReadonly, "index cursor [COUNT count]",

@@ -120,7 +120,8 @@ constexpr CommandSpec kDeleteDocument = {
     .keys = {OneKey(2, kKeyRemove | kKeyDelete)},
     .syntax = "index key [DD]",
     .complexity = "O(N) with N the size of the document",
-    .summary = "Deletes a key that has a prefix and the type of an index."};
+    .summary = "Deletes a key that has a prefix and the type of an index.",
+    .fanout = Fanout::kDeleteDocument};
 
 // In a cluster the documents are on several nodes, and a transaction deletes them beforehand.
 bool DeleteDocuments(CommandContext& context, const IndexSpec& spec) {

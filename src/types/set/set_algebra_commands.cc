@@ -187,8 +187,9 @@ void Sinterstore(CommandContext& context, ArgCursor args) {
   StoreCombined(context, args, Operation::kIntersect, "sinterstore");
 }
 constexpr CommandSpec kSinterstore =
-    StoreSpec("sinterstore", kKeyReadWrite | kKeyUpdate, kIntersectCost,
-              "Stores the members that all sets have.");
+    With(AvailableSpec{.change = ItemChange::kReplace},
+         StoreSpec("sinterstore", kKeyReadWrite | kKeyUpdate, kIntersectCost,
+                   "Stores the members that all sets have."));
 
 void Sunion(CommandContext& context, ArgCursor args) {
   ReplyCombined(context, Operation::kUnite, args.Rest());
@@ -200,8 +201,9 @@ void Sunionstore(CommandContext& context, ArgCursor args) {
   StoreCombined(context, args, Operation::kUnite, "sunionstore");
 }
 constexpr CommandSpec kSunionstore =
-    StoreSpec("sunionstore", kKeyOverwrite | kKeyUpdate, kUniteCost,
-              "Stores the members that any of the sets has.");
+    With(AvailableSpec{.change = ItemChange::kReplace},
+         StoreSpec("sunionstore", kKeyOverwrite | kKeyUpdate, kUniteCost,
+                   "Stores the members that any of the sets has."));
 
 void Sdiff(CommandContext& context, ArgCursor args) {
   ReplyCombined(context, Operation::kSubtract, args.Rest());
@@ -213,8 +215,9 @@ void Sdiffstore(CommandContext& context, ArgCursor args) {
   StoreCombined(context, args, Operation::kSubtract, "sdiffstore");
 }
 constexpr CommandSpec kSdiffstore =
-    StoreSpec("sdiffstore", kKeyOverwrite | kKeyUpdate, kUniteCost,
-              "Stores the members of the first set that no other has.");
+    With(AvailableSpec{.change = ItemChange::kReplace},
+         StoreSpec("sdiffstore", kKeyOverwrite | kKeyUpdate, kUniteCost,
+                   "Stores the members of the first set that no other has."));
 
 // The keys behind a count of them, or nothing and a latched error.
 Argv TakeCountedKeys(ArgCursor& args) {

@@ -41,17 +41,19 @@ void Sadd(CommandContext& context, ArgCursor args) {
   context.reply.Integer(static_cast<int64_t>(added));
 }
 
-constexpr CommandSpec kSadd = {.name = "sadd",
-                               .arity = AtLeast(3),
-                               .group = Group::kSet,
-                               .since = "1.0.0",
-                               .flags = kWrite | kDenyOom | kFast,
-                               .acl = kAclSet,
-                               .keys = {OneKey(1, kKeyReadWrite | kKeyInsert)},
-                               .part = 2,
-                               .syntax = "key member [member ...]",
-                               .complexity = "O(1) for each member",
-                               .summary = "Adds members to a set; a missing key is an empty set."};
+constexpr CommandSpec kSadd = {
+    .name = "sadd",
+    .arity = AtLeast(3),
+    .group = Group::kSet,
+    .since = "1.0.0",
+    .flags = kWrite | kDenyOom | kFast,
+    .acl = kAclSet,
+    .keys = {OneKey(1, kKeyReadWrite | kKeyInsert)},
+    .part = 2,
+    .syntax = "key member [member ...]",
+    .complexity = "O(1) for each member",
+    .summary = "Adds members to a set; a missing key is an empty set.",
+    .available = {.change = ItemChange::kSet, .parts = PartWords::kEach}};
 
 void Srem(CommandContext& context, ArgCursor args) {
   const KeyRef key = context.Key(args.Key());
@@ -73,17 +75,19 @@ void Srem(CommandContext& context, ArgCursor args) {
   context.reply.Integer(static_cast<int64_t>(removed));
 }
 
-constexpr CommandSpec kSrem = {.name = "srem",
-                               .arity = AtLeast(3),
-                               .group = Group::kSet,
-                               .since = "1.0.0",
-                               .flags = kWrite | kFast,
-                               .acl = kAclSet,
-                               .keys = {OneKey(1, kKeyReadWrite | kKeyDelete)},
-                               .part = 2,
-                               .syntax = "key member [member ...]",
-                               .complexity = "O(1) for each member",
-                               .summary = "Removes members from a set."};
+constexpr CommandSpec kSrem = {
+    .name = "srem",
+    .arity = AtLeast(3),
+    .group = Group::kSet,
+    .since = "1.0.0",
+    .flags = kWrite | kFast,
+    .acl = kAclSet,
+    .keys = {OneKey(1, kKeyReadWrite | kKeyDelete)},
+    .part = 2,
+    .syntax = "key member [member ...]",
+    .complexity = "O(1) for each member",
+    .summary = "Removes members from a set.",
+    .available = {.change = ItemChange::kRemove, .parts = PartWords::kEach}};
 
 // The source has the member, and another set shall get it.
 void MoveMember(CommandContext& context, const WritableSet& source, const KeyRef& target_key,
@@ -125,18 +129,21 @@ void Smove(CommandContext& context, ArgCursor args) {
   context.reply.Integer(has ? 1 : 0);
 }
 
-constexpr CommandSpec kSmove = {.name = "smove",
-                                .arity = Exactly(4),
-                                .group = Group::kSet,
-                                .since = "1.0.0",
-                                .flags = kWrite | kFast,
-                                .acl = kAclSet,
-                                .keys = {OneKey(1, kKeyReadWrite | kKeyAccess | kKeyDelete),
-                                         OneKey(2, kKeyReadWrite | kKeyInsert)},
-                                .part = 3,
-                                .syntax = "source destination member",
-                                .complexity = "O(1)",
-                                .summary = "Moves a member from one set to another."};
+constexpr CommandSpec kSmove = {
+    .name = "smove",
+    .arity = Exactly(4),
+    .group = Group::kSet,
+    .since = "1.0.0",
+    .flags = kWrite | kFast,
+    .acl = kAclSet,
+    .keys = {OneKey(1, kKeyReadWrite | kKeyAccess | kKeyDelete),
+             OneKey(2, kKeyReadWrite | kKeyInsert)},
+    .part = 3,
+    .syntax = "source destination member",
+    .complexity = "O(1)",
+    .summary = "Moves a member from one set to another.",
+    .fanout = Fanout::kMoveMember,
+    .available = {.change = ItemChange::kSet, .parts = PartWords::kLast, .is_conditional = true}};
 
 bool IsMember(const FoundSet& set, std::string_view member) {
   return set.exists && member.size() <= CompactBlock::kElementBytesMax &&

@@ -151,7 +151,8 @@ constexpr CommandSpec kSpop = {.name = "spop",
                                .syntax = "key [count]",
                                .complexity = "O(1), with a count O(N) with N the count",
                                .summary = "Removes random members of a set and returns them.",
-                               .tips = "NONDETERMINISTIC_OUTPUT"};
+                               .tips = "NONDETERMINISTIC_OUTPUT",
+                               .available = {.refusal = kPopsTwice}};
 
 // --- SRANDMEMBER
 

@@ -258,7 +258,9 @@ constexpr CommandSpec kSort = {
         "key [BY pattern] [LIMIT offset count] [GET pattern [GET pattern ...]] [ASC | DESC] "
         "[ALPHA] [STORE destination]",
     .complexity = kSortCost,
-    .summary = "Returns, or stores, the elements of a list, set or sorted set in order."};
+    .summary = "Returns, or stores, the elements of a list, set or sorted set in order.",
+    .fanout = Fanout::kSort,
+    .available = {.refusal = "it may read and write keys of both kinds"}};
 
 void SortRo(CommandContext& context, ArgCursor args) {
   SortKey(context, args, SortStore::kRefused);
@@ -275,7 +277,9 @@ constexpr CommandSpec kSortRo = {
         "key [BY pattern] [LIMIT offset count] [GET pattern [GET pattern ...]] [ASC | DESC] "
         "[ALPHA]",
     .complexity = kSortCost,
-    .summary = "Returns the elements of a list, set or sorted set in order."};
+    .summary = "Returns the elements of a list, set or sorted set in order.",
+    .fanout = Fanout::kSort,
+    .available = {.refusal = "it may read and write keys of both kinds"}};
 
 }  // namespace
 

@@ -216,7 +216,8 @@ constexpr CommandSpec kXread = {
         "[COUNT count] [MAXCOUNT maxcount] [MAXSIZE maxsize] [BLOCK milliseconds] STREAMS key "
         "[key ...] id [id ...]",
     .complexity = "O(log N + M) a stream, with M the entries answered",
-    .summary = "Returns the entries behind given ids of several streams."};
+    .summary = "Returns the entries behind given ids of several streams.",
+    .fanout = Fanout::kReadStreams};
 
 struct GroupStart {
   bool history = false;  // what the consumer was given before, behind this id
@@ -312,7 +313,8 @@ constexpr CommandSpec kXreadgroup = {
     .complexity = "O(log N + M) a stream, with M the entries answered",
     .summary =
         "Gives a consumer of a group the next entries, or again those it has not "
-        "acknowledged."};
+        "acknowledged.",
+    .fanout = Fanout::kReadStreams};
 
 }  // namespace
 

@@ -23,16 +23,18 @@ void Delifeq(CommandContext& context, ArgCursor args) {
   DeleteIf(context, key, {StringCondition::Kind::kEqual, args.Next()});
 }
 
-constexpr CommandSpec kDelifeq = {.name = "delifeq",
-                                  .arity = Exactly(3),
-                                  .group = Group::kString,
-                                  .since = "9.0.0",
-                                  .flags = kWrite | kFast,
-                                  .acl = kAclString,
-                                  .keys = {OneKey(1, kKeyReadWrite | kKeyAccess | kKeyDelete)},
-                                  .syntax = "key value",
-                                  .complexity = "O(1)",
-                                  .summary = "Deletes a key if it holds exactly the given string."};
+constexpr CommandSpec kDelifeq = {
+    .name = "delifeq",
+    .arity = Exactly(3),
+    .group = Group::kString,
+    .since = "9.0.0",
+    .flags = kWrite | kFast,
+    .acl = kAclString,
+    .keys = {OneKey(1, kKeyReadWrite | kKeyAccess | kKeyDelete)},
+    .syntax = "key value",
+    .complexity = "O(1)",
+    .summary = "Deletes a key if it holds exactly the given string.",
+    .available = {.change = ItemChange::kRemove, .is_conditional = true}};
 
 // Without a condition the same as DEL, of any type.
 void Delex(CommandContext& context, ArgCursor args) {
@@ -75,7 +77,8 @@ constexpr CommandSpec kDelex = {
     .variable_use = UseOfDelex,
     .syntax = "key [IFEQ ifeq-value | IFNE ifne-value | IFDEQ ifdeq-digest | IFDNE ifdne-digest]",
     .complexity = "O(1) for IFEQ and IFNE, O(N) for IFDEQ and IFDNE with N the bytes of the string",
-    .summary = "Deletes a key if its string, or the digest of it, is or is not the given one."};
+    .summary = "Deletes a key if its string, or the digest of it, is or is not the given one.",
+    .available = {.change = ItemChange::kRemove, .options_at = 2}};
 
 void Digest(CommandContext& context, ArgCursor args) {
   const StringKey string = ReadString(context, context.Key(args.Key()));

@@ -40,7 +40,8 @@ constexpr CommandSpec kGet = {.name = "get",
                               .keys = {OneKey(1, kKeyReadOnly | kKeyAccess)},
                               .syntax = "key",
                               .complexity = "O(1)",
-                              .summary = "Returns the string under a key."};
+                              .summary = "Returns the string under a key.",
+                              .available = {.tells_siblings = true}};
 
 void Strlen(CommandContext& context, ArgCursor args) {
   const StringKey string = ReadString(context, context.Key(args.Key()));
@@ -149,7 +150,8 @@ constexpr CommandSpec kMget = {.name = "mget",
                                .syntax = "key [key ...]",
                                .complexity = "O(N) with N the number of keys",
                                .summary = "Returns the strings under several keys at once.",
-                               .tips = "REQUEST_POLICY:MULTI_SHARD"};
+                               .tips = "REQUEST_POLICY:MULTI_SHARD",
+                               .fanout = Fanout::kGetEach};
 
 struct LcsOptions {
   bool length_only = false;

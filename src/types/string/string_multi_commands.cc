@@ -64,7 +64,9 @@ constexpr CommandSpec kMset = {.name = "mset",
                                .syntax = "key value [key value ...]",
                                .complexity = "O(N) with N the number of keys",
                                .summary = "Stores several strings at once.",
-                               .tips = "REQUEST_POLICY:MULTI_SHARD,RESPONSE_POLICY:ALL_SUCCEEDED"};
+                               .tips = "REQUEST_POLICY:MULTI_SHARD,RESPONSE_POLICY:ALL_SUCCEEDED",
+                               .fanout = Fanout::kSetEach,
+                               .available = {.change = ItemChange::kSet}};
 
 void Msetnx(CommandContext& context, ArgCursor args) {
   const Argv pairs = args.Rest();
@@ -84,7 +86,9 @@ constexpr CommandSpec kMsetnx = {
     .keys = {KeyRange(1, -1, 2, kKeyOverwrite | kKeyInsert)},
     .syntax = "key value [key value ...]",
     .complexity = "O(N) with N the number of keys",
-    .summary = "Stores several strings at once if none of the keys exists."};
+    .summary = "Stores several strings at once if none of the keys exists.",
+    .fanout = Fanout::kSetEachIfAbsent,
+    .available = {.change = ItemChange::kSet, .is_conditional = true}};
 
 struct MsetexOptions {
   enum class Condition : uint8_t { kAlways, kNoneExists, kAllExist };
@@ -178,7 +182,8 @@ constexpr CommandSpec kMsetex = {
         "EXAT unix-time-seconds | PXAT unix-time-milliseconds | KEEPTTL]",
     .complexity = "O(N) with N the number of keys",
     .summary = "Stores several strings at once with one condition and one time to live.",
-    .tips = "REQUEST_POLICY:MULTI_SHARD,RESPONSE_POLICY:ALL_SUCCEEDED"};
+    .tips = "REQUEST_POLICY:MULTI_SHARD,RESPONSE_POLICY:ALL_SUCCEEDED",
+    .available = {.change = ItemChange::kSet, .options_at = 2, .has_counted_pairs = true}};
 
 }  // namespace
 

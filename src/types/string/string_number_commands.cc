@@ -42,7 +42,8 @@ constexpr CommandSpec kIncr = {.name = "incr",
                                .keys = {OneKey(1, kKeyReadWrite | kKeyAccess | kKeyUpdate)},
                                .syntax = "key",
                                .complexity = "O(1)",
-                               .summary = "Adds one to an integer; a missing key counts as 0."};
+                               .summary = "Adds one to an integer; a missing key counts as 0.",
+                               .available = {.change = ItemChange::kIncrement}};
 
 void Decr(CommandContext& context, ArgCursor args) {
   IncrementBy(context, context.Key(args.Key()), -1);
@@ -57,7 +58,8 @@ constexpr CommandSpec kDecr = {.name = "decr",
                                .keys = {OneKey(1, kKeyReadWrite | kKeyAccess | kKeyUpdate)},
                                .syntax = "key",
                                .complexity = "O(1)",
-                               .summary = "Takes one from an integer; a missing key counts as 0."};
+                               .summary = "Takes one from an integer; a missing key counts as 0.",
+                               .available = {.change = ItemChange::kDecrement}};
 
 void Incrby(CommandContext& context, ArgCursor args) {
   const KeyRef key = context.Key(args.Key());
@@ -75,7 +77,8 @@ constexpr CommandSpec kIncrby = {
     .keys = {OneKey(1, kKeyReadWrite | kKeyAccess | kKeyUpdate)},
     .syntax = "key increment",
     .complexity = "O(1)",
-    .summary = "Adds a number to an integer; a missing key counts as 0."};
+    .summary = "Adds a number to an integer; a missing key counts as 0.",
+    .available = {.change = ItemChange::kIncrement}};
 
 void Decrby(CommandContext& context, ArgCursor args) {
   const KeyRef key = context.Key(args.Key());
@@ -97,7 +100,8 @@ constexpr CommandSpec kDecrby = {
     .keys = {OneKey(1, kKeyReadWrite | kKeyAccess | kKeyUpdate)},
     .syntax = "key decrement",
     .complexity = "O(1)",
-    .summary = "Takes a number from an integer; a missing key counts as 0."};
+    .summary = "Takes a number from an integer; a missing key counts as 0.",
+    .available = {.change = ItemChange::kDecrement}};
 
 void Incrbyfloat(CommandContext& context, ArgCursor args) {
   const KeyRef key = context.Key(args.Key());
@@ -137,7 +141,8 @@ constexpr CommandSpec kIncrbyfloat = {
     .keys = {OneKey(1, kKeyReadWrite | kKeyAccess | kKeyUpdate)},
     .syntax = "key increment",
     .complexity = "O(1)",
-    .summary = "Adds a number with decimals to a number; a missing key counts as 0."};
+    .summary = "Adds a number with decimals to a number; a missing key counts as 0.",
+    .available = {.change = ItemChange::kIncrementReal}};
 
 }  // namespace
 

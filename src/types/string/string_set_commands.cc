@@ -200,7 +200,8 @@ constexpr CommandSpec kSet = {
         "ifdne-digest] [GET] [EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT "
         "unix-time-milliseconds | KEEPTTL]",
     .complexity = "O(1)",
-    .summary = "Stores a string under a key, whatever the key held before."};
+    .summary = "Stores a string under a key, whatever the key held before.",
+    .available = {.change = ItemChange::kSet, .options_at = 3}};
 
 void Setnx(CommandContext& context, ArgCursor args) {
   const KeyRef key = context.Key(args.Key());
@@ -221,7 +222,8 @@ constexpr CommandSpec kSetnx = {.name = "setnx",
                                 .complexity = "O(1)",
                                 .summary = "Stores a string under a key that does not exist yet.",
                                 .deprecated_since = "2.6.12",
-                                .replaced_by = "`SET` with the `NX` argument"};
+                                .replaced_by = "`SET` with the `NX` argument",
+                                .available = {.change = ItemChange::kSet, .is_conditional = true}};
 
 void SetWithTtl(CommandContext& context, ArgCursor args, ExpiryUnit unit) {
   const KeyRef key = context.Key(args.Key());
@@ -249,7 +251,8 @@ constexpr CommandSpec kSetex = {.name = "setex",
                                 .complexity = "O(1)",
                                 .summary = "Stores a string that lives for a number of seconds.",
                                 .deprecated_since = "2.6.12",
-                                .replaced_by = "`SET` with the `EX` argument"};
+                                .replaced_by = "`SET` with the `EX` argument",
+                                .available = {.change = ItemChange::kSet}};
 
 void Psetex(CommandContext& context, ArgCursor args) {
   SetWithTtl(context, std::move(args), ExpiryUnit::kMsFromNow);
@@ -267,7 +270,8 @@ constexpr CommandSpec kPsetex = {
     .complexity = "O(1)",
     .summary = "Stores a string that lives for a number of milliseconds.",
     .deprecated_since = "2.6.12",
-    .replaced_by = "`SET` with the `PX` argument"};
+    .replaced_by = "`SET` with the `PX` argument",
+    .available = {.change = ItemChange::kSet}};
 
 void Getset(CommandContext& context, ArgCursor args) {
   const KeyRef key = context.Key(args.Key());
@@ -289,7 +293,8 @@ constexpr CommandSpec kGetset = {.name = "getset",
                                  .complexity = "O(1)",
                                  .summary = "Stores a string and returns the one it replaced.",
                                  .deprecated_since = "6.2.0",
-                                 .replaced_by = "`SET` with the `!GET` argument"};
+                                 .replaced_by = "`SET` with the `!GET` argument",
+                                 .available = {.change = ItemChange::kSet, .is_conditional = true}};
 
 void Getdel(CommandContext& context, ArgCursor args) {
   const KeyRef key = context.Key(args.Key());
@@ -300,16 +305,18 @@ void Getdel(CommandContext& context, ArgCursor args) {
   RemoveKey(context, key, context.Find(key));
 }
 
-constexpr CommandSpec kGetdel = {.name = "getdel",
-                                 .arity = Exactly(2),
-                                 .group = Group::kString,
-                                 .since = "6.2.0",
-                                 .flags = kWrite | kFast,
-                                 .acl = kAclString,
-                                 .keys = {OneKey(1, kKeyReadWrite | kKeyAccess | kKeyDelete)},
-                                 .syntax = "key",
-                                 .complexity = "O(1)",
-                                 .summary = "Returns a string and deletes its key."};
+constexpr CommandSpec kGetdel = {
+    .name = "getdel",
+    .arity = Exactly(2),
+    .group = Group::kString,
+    .since = "6.2.0",
+    .flags = kWrite | kFast,
+    .acl = kAclString,
+    .keys = {OneKey(1, kKeyReadWrite | kKeyAccess | kKeyDelete)},
+    .syntax = "key",
+    .complexity = "O(1)",
+    .summary = "Returns a string and deletes its key.",
+    .available = {.change = ItemChange::kRemove, .is_conditional = true}};
 
 struct GetexChange {
   bool persist = false;
@@ -380,7 +387,8 @@ constexpr CommandSpec kGetex = {.name = "getex",
                                     "key [EX seconds | PX milliseconds | EXAT unix-time-seconds | "
                                     "PXAT unix-time-milliseconds | PERSIST]",
                                 .complexity = "O(1)",
-                                .summary = "Returns a string and changes how long its key lives."};
+                                .summary = "Returns a string and changes how long its key lives.",
+                                .available = {.change = ItemChange::kExpiry}};
 
 void Append(CommandContext& context, ArgCursor args) {
   const KeyRef key = context.Key(args.Key());

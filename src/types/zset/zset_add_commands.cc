@@ -162,22 +162,25 @@ constexpr CommandSpec kZadd = {
     .keys = {OneKey(1, kKeyReadWrite | kKeyUpdate)},
     .syntax = "key [NX | XX] [GT | LT] [CH] [INCR] score member [score member ...]",
     .complexity = "O(log N) for each member",
-    .summary = "Adds members with scores to a sorted set, or gives them other scores."};
+    .summary = "Adds members with scores to a sorted set, or gives them other scores.",
+    .available = {.change = ItemChange::kSet, .parts = PartWords::kScored, .options_at = 2}};
 
 void Zincrby(CommandContext& context, ArgCursor args) {
   AddPairs(context, args, {.increment = true});
 }
 
-constexpr CommandSpec kZincrby = {.name = "zincrby",
-                                  .arity = Exactly(4),
-                                  .group = Group::kSortedSet,
-                                  .since = "1.2.0",
-                                  .flags = kWrite | kDenyOom | kFast,
-                                  .acl = kAclSortedSet,
-                                  .keys = {OneKey(1, kKeyReadWrite | kKeyAccess | kKeyUpdate)},
-                                  .syntax = "key increment member",
-                                  .complexity = "O(log N)",
-                                  .summary = "Adds to the score of a member."};
+constexpr CommandSpec kZincrby = {
+    .name = "zincrby",
+    .arity = Exactly(4),
+    .group = Group::kSortedSet,
+    .since = "1.2.0",
+    .flags = kWrite | kDenyOom | kFast,
+    .acl = kAclSortedSet,
+    .keys = {OneKey(1, kKeyReadWrite | kKeyAccess | kKeyUpdate)},
+    .syntax = "key increment member",
+    .complexity = "O(log N)",
+    .summary = "Adds to the score of a member.",
+    .available = {.change = ItemChange::kIncrementReal, .parts = PartWords::kLast}};
 
 void Zrem(CommandContext& context, ArgCursor args) {
   const KeyRef key = context.Key(args.Key());
@@ -200,16 +203,18 @@ void Zrem(CommandContext& context, ArgCursor args) {
   context.reply.Integer(static_cast<int64_t>(removed));
 }
 
-constexpr CommandSpec kZrem = {.name = "zrem",
-                               .arity = AtLeast(3),
-                               .group = Group::kSortedSet,
-                               .since = "1.2.0",
-                               .flags = kWrite | kFast,
-                               .acl = kAclSortedSet,
-                               .keys = {OneKey(1, kKeyReadWrite | kKeyDelete)},
-                               .syntax = "key member [member ...]",
-                               .complexity = "O(log N) for each member",
-                               .summary = "Removes members from a sorted set."};
+constexpr CommandSpec kZrem = {
+    .name = "zrem",
+    .arity = AtLeast(3),
+    .group = Group::kSortedSet,
+    .since = "1.2.0",
+    .flags = kWrite | kFast,
+    .acl = kAclSortedSet,
+    .keys = {OneKey(1, kKeyReadWrite | kKeyDelete)},
+    .syntax = "key member [member ...]",
+    .complexity = "O(log N) for each member",
+    .summary = "Removes members from a sorted set.",
+    .available = {.change = ItemChange::kRemove, .parts = PartWords::kEach}};
 
 }  // namespace
 

@@ -167,7 +167,8 @@ constexpr CommandSpec kZunionstore = {
         "destination numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | "
         "MAX | COUNT>]",
     .complexity = "O(N + M log M) with N the members of all sets and M those of the result",
-    .summary = "Stores the members of any of several sorted sets."};
+    .summary = "Stores the members of any of several sorted sets.",
+    .available = {.change = ItemChange::kReplace}};
 
 void Zinter(CommandContext& context, ArgCursor args) {
   ReplyCombined(context, args, Combination::kIntersection);
@@ -207,7 +208,8 @@ constexpr CommandSpec kZinterstore = {
     .complexity =
         "O(N K log N + M log M) with N the members of the smallest of K sets and M those of the "
         "result",
-    .summary = "Stores the members that are in all of several sorted sets."};
+    .summary = "Stores the members that are in all of several sorted sets.",
+    .available = {.change = ItemChange::kReplace}};
 
 void Zdiff(CommandContext& context, ArgCursor args) {
   ReplyCombined(context, args, Combination::kDifference);
@@ -239,7 +241,8 @@ constexpr CommandSpec kZdiffstore = {
     .keys = {OneKey(1, kKeyOverwrite | kKeyUpdate), CountedKeys(2, kKeyReadOnly | kKeyAccess)},
     .syntax = "destination numkeys key [key ...]",
     .complexity = "O(N K log N) with N the members of the first of K sets",
-    .summary = "Stores the members of a sorted set that no other one has."};
+    .summary = "Stores the members of a sorted set that no other one has.",
+    .available = {.change = ItemChange::kReplace}};
 
 void Zintercard(CommandContext& context, ArgCursor args) {
   auto query = ParseCombine(context, args, Combination::kIntersection, ResultUse::kCount);

@@ -106,7 +106,8 @@ constexpr CommandSpec kZpopmin = {
     .keys = {OneKey(1, kKeyReadWrite | kKeyAccess | kKeyDelete)},
     .syntax = "key [count]",
     .complexity = "O(M log N) with M the members removed",
-    .summary = "Removes the members with the lowest scores and returns them."};
+    .summary = "Removes the members with the lowest scores and returns them.",
+    .available = {.refusal = kPopsTwice}};
 
 void Zpopmax(CommandContext& context, ArgCursor args) {
   Pop(context, args, ZsetEnd::kHighest);
@@ -122,7 +123,8 @@ constexpr CommandSpec kZpopmax = {
     .keys = {OneKey(1, kKeyReadWrite | kKeyAccess | kKeyDelete)},
     .syntax = "key [count]",
     .complexity = "O(M log N) with M the members removed",
-    .summary = "Removes the members with the highest scores and returns them."};
+    .summary = "Removes the members with the highest scores and returns them.",
+    .available = {.refusal = kPopsTwice}};
 
 void Zmpop(CommandContext& context, ArgCursor args) {
   const ZsetMultiPop pop = ParseZsetMultiPop(args);
@@ -140,7 +142,9 @@ constexpr CommandSpec kZmpop = {
     .keys = {CountedKeys(1, kKeyReadWrite | kKeyAccess | kKeyDelete)},
     .syntax = "numkeys key [key ...] <MIN | MAX> [COUNT count]",
     .complexity = "O(K + M log N) with K the keys and M the members removed",
-    .summary = "Removes members from the first of several sorted sets that has any."};
+    .summary = "Removes members from the first of several sorted sets that has any.",
+    .fanout = Fanout::kPopFirst,
+    .available = {.refusal = kPopsTwice}};
 
 }  // namespace
 

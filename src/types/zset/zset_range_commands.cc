@@ -277,7 +277,8 @@ constexpr CommandSpec kZrangestore = {
     .keys = {OneKey(1, kKeyOverwrite | kKeyUpdate), OneKey(2, kKeyReadOnly | kKeyAccess)},
     .syntax = "dst src min max [BYSCORE | BYLEX] [REV] [LIMIT offset count]",
     .complexity = "O(log N + M log M) with M the members stored",
-    .summary = "Stores members of a sorted set in a range of ranks, scores or texts."};
+    .summary = "Stores members of a sorted set in a range of ranks, scores or texts.",
+    .available = {.change = ItemChange::kReplace}};
 
 }  // namespace
 

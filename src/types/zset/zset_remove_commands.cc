@@ -50,7 +50,8 @@ constexpr CommandSpec kZremrangebyrank = {
     .keys = {OneKey(1, kKeyReadWrite | kKeyDelete)},
     .syntax = "key start stop",
     .complexity = "O(log N + M log N) with M the members removed",
-    .summary = "Removes the members in a range of ranks."};
+    .summary = "Removes the members in a range of ranks.",
+    .available = {.change = ItemChange::kRemove, .parts = PartWords::kRange, .read = "zrange"}};
 
 void Zremrangebyscore(CommandContext& context, ArgCursor args) {
   const KeyRef key = context.Key(args.Key());
@@ -71,7 +72,9 @@ constexpr CommandSpec kZremrangebyscore = {
     .keys = {OneKey(1, kKeyReadWrite | kKeyDelete)},
     .syntax = "key min max",
     .complexity = "O(log N + M log N) with M the members removed",
-    .summary = "Removes the members in a range of scores."};
+    .summary = "Removes the members in a range of scores.",
+    .available = {
+        .change = ItemChange::kRemove, .parts = PartWords::kRange, .read = "zrangebyscore"}};
 
 void Zremrangebylex(CommandContext& context, ArgCursor args) {
   const KeyRef key = context.Key(args.Key());
@@ -93,7 +96,9 @@ constexpr CommandSpec kZremrangebylex = {
     .keys = {OneKey(1, kKeyReadWrite | kKeyDelete)},
     .syntax = "key min max",
     .complexity = "O(log N + M log N) with M the members removed",
-    .summary = "Removes the members between two texts, of a set of one score."};
+    .summary = "Removes the members between two texts, of a set of one score.",
+    .available = {
+        .change = ItemChange::kRemove, .parts = PartWords::kRange, .read = "zrangebylex"}};
 
 }  // namespace
 

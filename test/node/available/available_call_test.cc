@@ -45,7 +45,7 @@ struct ThreeOwners {
     const CommandContext outer(command, argv, session, reply, nodes.now().wall,
                                plain.shard().services(), nullptr);
     Pass(0);
-    AvailableCall({&values[node], 0, &command, FindAvailableCommand(command)}, outer).Run();
+    AvailableCall({&values[node], 0, &command}, outer).Run();
     if (finishes) values[node].copier().Finish();
     return std::string(session.replies.bytes().view());
   }
@@ -80,7 +80,7 @@ class AcceptedCalls {
   AcceptedCalls(uint64_t seed, const CommandRegistry& registry, const Words& keys)
       : registry_(registry), generator_(seed, keys) {
     for (const Command& command : registry.all()) {
-      if (FindAvailableCommand(command) == nullptr || command.spec.group == torc::Group::kCluster)
+      if (AvailableSpecOf(command) == nullptr || command.spec.group == torc::Group::kCluster)
         continue;
       commands_.insert(commands_.end(), command.Has(kWrite) ? 3 : 1, &command);
     }
@@ -401,7 +401,7 @@ TEST_CASE("a word counts as a condition on an available key only where it is an 
   const ThreeOwners owners;
   const auto is_conditional = [&](const Words& words) {
     const std::vector<std::string_view> argv = ViewsOf(words);
-    return IsConditional(*FindAvailableCommand(*CommandOf(owners.plain.commands(), argv)), argv);
+    return IsConditional(*AvailableSpecOf(*CommandOf(owners.plain.commands(), argv)), argv);
   };
   CHECK(is_conditional({"SET", "k", "v", "EX", "1", "nx"}));
   CHECK(is_conditional({"ZADD", "k", "CH", "GT", "1", "a"}));
