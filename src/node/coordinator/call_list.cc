@@ -60,7 +60,7 @@ bool CallList::Advance() {
       call.plan(stage);
     }
     if (call.reply.has_value()) {
-      call.memory = {};
+      call.state.reset();
       if (i == first_open_) ++first_open_;
       continue;
     }

@@ -4,6 +4,7 @@
 // with several threads. All nodes have one hash seed, so it is good at any node and after any move.
 
 #include <algorithm>
+#include <numeric>
 
 #include "base/cluster_version.h"
 #include "base/key_slot.h"
@@ -51,11 +52,16 @@ void WriteKeys(ReplyWriter& reply, std::span<const std::string> keys) {
 }
 
 void PlanDbsize(Stage& stage) {
-  if (stage.number() == 0) {
-    AskForCounts(stage, 0, stage.partition_count());
-    return stage.IsLast();
+  AskForCounts(stage, 0, stage.partition_count());
+  stage.EndWith([](Stage& last) { last.ReplyInteger(static_cast<int64_t>(SumOfCounts(last))); });
+}
+
+void ReplyAllKeys(Stage& stage) {
+  Words keys;
+  for (const std::string& answer : stage.answers()) {
+    std::ranges::move(ListOf(answer).keys, std::back_inserter(keys));
   }
-  stage.ReplyInteger(static_cast<int64_t>(SumOfCounts(stage)));
+  stage.ReplyBy([&](ReplyWriter& reply) { WriteKeys(reply, keys); });
 }
 
 // With a disk tier the keys are counted first.
@@ -63,20 +69,13 @@ void PlanKeys(Stage& stage) {
   const KeyspaceTier* const tier = stage.state().parts.shard->keyspace().tier();
   if (tier != nullptr && stage.number() == 0)
     return AskForCounts(stage, 0, stage.partition_count());
-  if (stage.number() == (tier == nullptr ? 0 : 1)) {
-    const std::string refusal =
-        tier == nullptr ? "" : tier->shared().RefusalToList(SumOfCounts(stage));
-    if (!refusal.empty()) return stage.Reply(EncodedError(refusal));
-    for (size_t partition = 0; partition < stage.partition_count(); ++partition) {
-      AskForKeys(stage, partition, 0, kAllKeys, {.pattern = stage.argv()[1], .type = {}});
-    }
-    return stage.IsLast();
+  const std::string refusal =
+      tier == nullptr ? "" : tier->shared().RefusalToList(SumOfCounts(stage));
+  if (!refusal.empty()) return stage.Reply(EncodedError(refusal));
+  for (size_t partition = 0; partition < stage.partition_count(); ++partition) {
+    AskForKeys(stage, partition, 0, kAllKeys, {.pattern = stage.argv()[1], .type = {}});
   }
-  Words keys;
-  for (const std::string& answer : stage.answers()) {
-    std::ranges::move(ListOf(answer).keys, std::back_inserter(keys));
-  }
-  stage.ReplyBy([&](ReplyWriter& reply) { WriteKeys(reply, keys); });
+  stage.EndWith(ReplyAllKeys);
 }
 
 // Before any lock is taken, all nodes remove the available keys that they have, some slots at a time.
@@ -95,15 +94,13 @@ bool FlushesAvailable(Stage& stage) {
   stage.OnNodes(Stage::Nodes::kAllButFailed, Step::Op::kAvailable,
                 {stage.command().full_name, std::to_string(slot)});
   stage.NoteProgress();
-  --stage.call().stage;
   return true;
 }
 
 // FLUSHDB, FLUSHALL and SWAPDB.
 void PlanFlush(Stage& stage) {
-  if (stage.call().is_last_stage) return stage.Reply(std::move(stage.call().memory[0]));
-  stage.call().memory = {stage.ReplyWithoutKeys()};
-  if (IsError(stage.call().memory[0])) return stage.Reply(stage.call().memory[0]);
+  std::string reply = stage.ReplyWithoutKeys();
+  if (IsError(reply)) return stage.Reply(std::move(reply));
   if (FlushesAvailable(stage)) return;
   Words args = {Uppercase(stage.command().full_name)};
   if (!stage.command().Flushes())
@@ -114,35 +111,38 @@ void PlanFlush(Stage& stage) {
   if (stage.command().Flushes())
     stage.call().drop =
         stage.command().Is(Fanout::kFlushDatabase) ? Call::Drop::kOfDatabase : Call::Drop::kAll;
-  stage.IsLast();
+  stage.EndWithReply(std::move(reply));
 }
 
-// A partition in proportion to its keys, then one of a stretch of them. The memory has the counts.
+struct KeyCounts final : PlanState {
+  std::vector<uint64_t> by_partition;
+};
+
+// Picks a partition in proportion to its keys, then one of a stretch of them.
 void PlanRandomKey(Stage& stage) {
   constexpr int kTriesMax = 16;
   constexpr uint64_t kStretchKeys = 64;
-  Words& counts = stage.call().memory;
+  std::vector<uint64_t>& counts = stage.StateAs<KeyCounts>().by_partition;
   if (stage.number() == 0) return AskForCounts(stage, 0, stage.partition_count());
   if (stage.number() == 1) {
-    counts = std::move(stage.answers());
+    std::ranges::transform(stage.answers(), std::back_inserter(counts), NumberOf);
   } else if (const Words keys = ListOf(stage.answers()[0]).keys; !keys.empty()) {
     const std::string& key = keys[stage.rng().Below(keys.size())];
     return stage.ReplyBy([&](ReplyWriter& reply) { reply.Bulk(key); });
   }
-  uint64_t total = 0;
-  for (const std::string& count : counts) total += NumberOf(count);
+  const uint64_t total = std::reduce(counts.begin(), counts.end());
   if (total == 0 || stage.number() > kTriesMax) {
     return stage.ReplyBy([](ReplyWriter& reply) { reply.Null(); });
   }
   size_t partition = 0;
-  for (uint64_t at = stage.rng().Below(total); at >= NumberOf(counts[partition]); ++partition) {
-    at -= NumberOf(counts[partition]);
+  for (uint64_t at = stage.rng().Below(total); at >= counts[partition]; ++partition) {
+    at -= counts[partition];
   }
-  const bool is_small = NumberOf(counts[partition]) <= kStretchKeys;
+  const bool is_small = counts[partition] <= kStretchKeys;
   const uint64_t position = is_small ? 0 : stage.rng().Below(uint64_t{1} << kTablePositionBits);
   AskForKeys(stage, partition, position, kStretchKeys, {});
   // If all of its keys have expired, the next try takes another.
-  if (is_small) counts[partition] = "0";
+  if (is_small) counts[partition] = 0;
 }
 
 void ReplyPage(Stage& stage, uint64_t partition, uint64_t position,
@@ -155,52 +155,45 @@ void ReplyPage(Stage& stage, uint64_t partition, uint64_t position,
   });
 }
 
-// Even stages ask for keys, odd ones for the sizes of the partitions that follow, so that a call passes
-// over empty ones as on a single server. The memory has the state and then the keys so far.
-class ScanWalk {
+// A SCAN that asks in turn for keys and for the sizes of the partitions that follow, so that it passes over
+// empty ones as on a single server.
+class ScanWalk final : public PlanState {
  public:
-  ScanWalk(Stage* stage, const ScanOptions& options) : stage_(stage), options_(options) {
-    Words& memory = stage->call().memory;
-    if (memory.empty()) memory.resize(kStateWords);
-    partition_ = NumberOf(memory[0]);
-    seen_ = NumberOf(memory[1]);
-  }
-  ~ScanWalk() {
-    stage_->call().memory[0] = std::to_string(partition_);
-    stage_->call().memory[1] = std::to_string(seen_);
-  }
-  ScanWalk(const ScanWalk&) = delete;
-  ScanWalk& operator=(const ScanWalk&) = delete;
-
-  void Begin(uint64_t cursor) {
+  void Begin(Stage& stage, const ScanOptions& options, uint64_t cursor) {
+    wanted_ = static_cast<uint64_t>(options.count);
     partition_ = cursor >> kTablePositionBits;
-    if (partition_ >= stage_->partition_count()) return End(0);
-    AskForKeys(*stage_, partition_, cursor & ((uint64_t{1} << kTablePositionBits) - 1), wanted(),
-               options_);
+    if (partition_ >= stage.partition_count()) return ReplyPage(stage, partition_, 0, keys_);
+    AskForKeys(stage, partition_, cursor & ((uint64_t{1} << kTablePositionBits) - 1), wanted_,
+               options);
   }
+  void GoOn(Stage& stage, const ScanOptions& options) {
+    std::exchange(has_asked_counts_, false) ? TakeCounts(stage, options) : TakeKeys(stage);
+  }
+
+ private:
   // `partition_` is the last that was asked.
-  void TakeKeys() {
+  void TakeKeys(Stage& stage) {
     KeyList list;
-    for (const std::string& answer : stage_->answers()) {
+    for (const std::string& answer : stage.answers()) {
       list = ListOf(answer);
       seen_ += list.seen;
-      std::ranges::move(list.keys, std::back_inserter(stage_->call().memory));
+      std::ranges::move(list.keys, std::back_inserter(keys_));
     }
-    if (list.next != 0) return End(list.next);
+    if (list.next != 0) return ReplyPage(stage, partition_, list.next, keys_);
     ++partition_;
-    GoOn();
+    AskForWindow(stage);
   }
   // `partition_` is the first that was asked.
-  void TakeCounts() {
-    const std::vector<std::string>& counts = stage_->answers();
-    uint64_t left = wanted() - seen_;
+  void TakeCounts(Stage& stage, const ScanOptions& options) {
+    const std::vector<std::string>& counts = stage.answers();
+    uint64_t left = wanted_ - seen_;
     std::optional<uint64_t> last;
     for (size_t i = 0; i < counts.size() && left > 0; ++i) {
       const uint64_t count = NumberOf(counts[i]);
       if (count == 0) continue;
       last = partition_ + i;
       // Only the last may end in its middle, even if keys have come meanwhile.
-      AskForKeys(*stage_, *last, 0, count > left ? left : kAllKeys, options_);
+      AskForKeys(stage, *last, 0, count > left ? left : kAllKeys, options);
       left -= std::min(left, count);
     }
     if (last.has_value()) {
@@ -208,29 +201,23 @@ class ScanWalk {
       return;
     }
     partition_ += counts.size();
-    ++stage_->call().stage;
-    GoOn();
+    AskForWindow(stage);
+  }
+  void AskForWindow(Stage& stage) {
+    const size_t partition_count = stage.partition_count();
+    if (seen_ >= wanted_ || partition_ >= partition_count)
+      return ReplyPage(stage, partition_, 0, keys_);
+    AskForCounts(stage, partition_, std::min(partition_count, partition_ + window_));
+    window_ = std::min(4 * window_, partition_count);
+    has_asked_counts_ = true;
   }
 
- private:
-  static constexpr size_t kStateWords = 2;
-  static constexpr size_t kFirstWindow = 16;
-
-  uint64_t wanted() const { return static_cast<uint64_t>(options_.count); }
-  void GoOn() {
-    const size_t partition_count = stage_->partition_count();
-    if (seen_ >= wanted() || partition_ >= partition_count) return End(0);
-    const size_t window = kFirstWindow << std::min(stage_->number() - 1, kSlotBits);
-    AskForCounts(*stage_, partition_, std::min(partition_count, partition_ + window));
-  }
-  void End(uint64_t position) {
-    ReplyPage(*stage_, partition_, position, std::span(stage_->call().memory).subspan(kStateWords));
-  }
-
-  Stage* stage_;
-  ScanOptions options_;
-  uint64_t partition_;
-  uint64_t seen_;
+  uint64_t wanted_ = 0;
+  uint64_t partition_ = 0;
+  uint64_t seen_ = 0;
+  size_t window_ = 16;  // partitions whose sizes are asked for next
+  bool has_asked_counts_ = false;
+  Words keys_;
 };
 
 // A SCAN whose COUNT, which is only a hint, counts the keys that match: one with a filter, or of a script
@@ -301,9 +288,8 @@ void PlanScan(Stage& stage) {
     if (stage.number() == 0) call.state = std::make_unique<LongScan>(*cursor, count, repeat_count);
     return static_cast<LongScan&>(*call.state).GoOn(stage, options);
   }
-  ScanWalk walk(&stage, options);
-  if (stage.number() == 0) return walk.Begin(*cursor);
-  stage.number() % 2 == 1 ? walk.TakeKeys() : walk.TakeCounts();
+  auto& walk = stage.StateAs<ScanWalk>();
+  stage.number() == 0 ? walk.Begin(stage, options, *cursor) : walk.GoOn(stage, options);
 }
 
 }  // namespace

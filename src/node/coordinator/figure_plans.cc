@@ -95,17 +95,22 @@ void WriteHotkeysField(ReplyWriter& reply, std::string_view name,
   reply.Integer(is_shared ? spread.most : spread.sum);
 }
 
+struct Tallying final : PlanState {
+  bool has_asked = false;  // for the tallies themselves
+};
+
 // True once the nodes' replies to POOL TALLY are there. Before that they survey their keys, in slices.
 bool HasTallies(Stage& stage, WithPrefixes with_prefixes) {
   constexpr int kSlicesMax = 100;
-  Words& asked = stage.call().memory;
-  if (stage.number() > 0 && asked.back() != "PREPARE") return true;
+  bool& has_asked = stage.StateAs<Tallying>().has_asked;
+  if (has_asked) return true;
   const bool prepares = stage.number() == 0 || (stage.number() < kSlicesMax &&
                                                 std::ranges::count(stage.answers(), ":0\r\n") > 0);
-  asked = {"POOL", "TALLY"};
+  Words asked = {"POOL", "TALLY"};
   if (with_prefixes == WithPrefixes::kYes) asked.emplace_back(prepares ? "PREPARE" : "PREFIXES");
+  has_asked = with_prefixes == WithPrefixes::kNo || !prepares;
   stage.NoteProgress();
-  stage.OnNodes(Stage::Nodes::kAllThatAnswer, Step::Op::kNodeCommand, asked);
+  stage.OnNodes(Stage::Nodes::kAllThatAnswer, Step::Op::kNodeCommand, std::move(asked));
   return false;
 }
 

@@ -16,10 +16,6 @@ constexpr std::string_view kOkReply = "+OK\r\n";
 
 // True if the call is within one partition, and so has been dealt with.
 bool SendsWhole(Stage& stage) {
-  if (stage.call().is_last_stage && stage.call().memory.empty()) {
-    stage.Reply(std::move(stage.answers()[0]));
-    return true;
-  }
   if (stage.number() > 0 || ReadsByPattern(*stage.call().command, stage.argv())) return false;
   const std::vector<CallKey> keys =
       KeysOfCall(*stage.call().command, stage.call().db, stage.argv());
@@ -34,19 +30,22 @@ bool SendsWhole(Stage& stage) {
       stage.has_available_keys() && !stage.state().available.AreAllAvailable(
                                         stage.call().db, *stage.call().command, stage.argv());
   if (has_both_kinds) return false;
-  stage.AskForClient(stage.call().args);
-  stage.IsLast();
+  stage.EndWithCommand(stage.call().args);
   return true;
 }
 
-// A last stage that is not SendsWhole's.
-void EndsWith(Stage& stage, std::string kept) {
-  stage.call().memory = {std::move(kept)};
-  stage.IsLast();
+void JoinElements(Stage& stage) {
+  constexpr size_t kArrayHeadBytes = std::string_view("*1\r\n").size();
+  if (stage.PassesOnError()) return;
+  std::string reply = EncodedArrayHead(stage.answers().size());
+  for (const std::string& one : stage.answers())
+    reply.append(one, std::min(one.size(), kArrayHeadBytes));
+  stage.Reply(std::move(reply));
 }
 
-// JSON.MGET's last argument is a path, which goes with each key.
-void AskForEachKey(Stage& stage) {
+// An argument behind the keys, such as JSON.MGET's path, goes with each of them.
+void PlanGetMany(Stage& stage) {
+  if (SendsWhole(stage)) return;
   const Words& args = stage.call().args;
   const bool has_path = stage.command().spec.keys[0].last != -1;
   for (size_t i = 1; i < args.size() - (has_path ? 1 : 0); ++i) {
@@ -54,18 +53,7 @@ void AskForEachKey(Stage& stage) {
     if (has_path) one.push_back(args.back());
     stage.AskForClient(std::move(one));
   }
-  EndsWith(stage, {});
-}
-
-void PlanGetMany(Stage& stage) {
-  constexpr size_t kArrayHeadBytes = std::string_view("*1\r\n").size();
-  if (SendsWhole(stage)) return;
-  if (stage.number() == 0) return AskForEachKey(stage);
-  if (stage.PassesOnError()) return;
-  std::string reply = EncodedArrayHead(stage.answers().size());
-  for (const std::string& one : stage.answers())
-    reply.append(one, std::min(one.size(), kArrayHeadBytes));
-  stage.Reply(std::move(reply));
+  stage.EndWith(JoinElements);
 }
 
 // Asks each partition once, for `name` with its share of the call's arguments. Each key begins so many
@@ -86,7 +74,6 @@ void AskEachPartition(Stage& stage, const std::string& name, size_t words_per_ke
         stage.has_available_keys())
       stage.Ask(std::exchange(share, {}));
   }
-  EndsWith(stage, {});
 }
 
 // False if the call has no key of that mode.
@@ -103,18 +90,27 @@ bool AskForKeysThatAre(KeyMode mode, Stage& stage) {
   return has_asked;
 }
 
-void PlanSum(Stage& stage) {
-  if (SendsWhole(stage) || stage.PassesOnError()) return;
+int64_t SumOfAnswers(Stage& stage) {
   int64_t sum = 0;
   for (const std::string& one : stage.answers()) sum += IntegerOf(one);
+  return sum;
+}
+
+void ReplySum(Stage& stage) {
+  if (!stage.PassesOnError()) stage.ReplyInteger(SumOfAnswers(stage) + stage.removed().value_or(0));
+}
+
+void PlanSum(Stage& stage) {
+  if (SendsWhole(stage) || stage.PassesOnError()) return;
   std::optional<int64_t>& removed = stage.removed();
-  if (stage.call().is_last_stage) return stage.ReplyInteger(sum + removed.value_or(0));
-  if (!stage.call().command->Has(kWrite) || !(removed || stage.has_available_keys()))
-    return AskEachPartition(stage, stage.call().args[0], 1);
+  if (!stage.command().Has(kWrite) || !(removed || stage.has_available_keys())) {
+    AskEachPartition(stage, stage.call().args[0], 1);
+    return stage.EndWith(ReplySum);
+  }
   // Available keys stay removed if the attempt fails. So they come before any lock, and only once.
-  if (stage.number() > 0) removed = sum;
+  if (stage.number() > 0) removed = SumOfAnswers(stage);
   if (!removed && AskForKeysThatAre(KeyMode::kAvailable, stage)) return;
-  AskForKeysThatAre(KeyMode::kStrong, stage) ? EndsWith(stage, {})
+  AskForKeysThatAre(KeyMode::kStrong, stage) ? stage.EndWith(ReplySum)
                                              : stage.ReplyInteger(removed.value_or(0));
 }
 
@@ -124,29 +120,32 @@ void PlanSetMany(Stage& stage) {
   if (args.size() % 2 == 0) return stage.Reply(stage.ReplyWithoutKeys());
   if (SendsWhole(stage)) return;
   const bool only_if_absent = stage.command().Is(Fanout::kSetEachIfAbsent);
-  if (stage.call().is_last_stage) {
-    if (stage.PassesOnError()) return;
-    return only_if_absent ? stage.ReplyInteger(1) : stage.Reply(std::string(kOkReply));
-  }
   if (only_if_absent && stage.number() == 0) {
     for (size_t i = 1; i < args.size(); i += 2) stage.Ask({"EXISTS", args[i]});
     return;
   }
-  const auto exists = [](const std::string& answer) { return IntegerOf(answer) > 0; };
-  std::ranges::any_of(stage.answers(), exists) ? stage.ReplyInteger(0)
-                                               : AskEachPartition(stage, "MSET", 2);
+  if (SumOfAnswers(stage) > 0) return stage.ReplyInteger(0);
+  AskEachPartition(stage, "MSET", 2);
+  stage.EndWithReply(only_if_absent ? EncodedInteger(1) : std::string(kOkReply),
+                     Stage::Holds::kUnlessError);
 }
 
-// --- Over copies. The call's memory has four words for each key: database, name, DUMP's reply and
-// PEXPIRETIME's. The last two of those that are being fetched are empty.
+// --- Over copies
 
-constexpr size_t kCopyWordCount = 4;
+struct CopiedKeys final : PlanState {
+  struct Key {
+    DbIndex db;
+    std::string name;
+    std::string dump{};       // DUMP's reply; empty while it is being fetched
+    int64_t deadline_ms = 0;  // 0: none
+  };
+  std::vector<Key> keys;
+};
 
 void Fetch(Stage& stage, std::set<Scratch::Key>* known, DbIndex db, std::string_view key) {
   const bool is_database = db.value() < DatabasesOfNode(stage.state().parts.options->command);
   if (!is_database || !known->emplace(db, key).second) return;
-  Words& memory = stage.call().memory;
-  memory.insert(memory.end(), {std::to_string(db.value()), std::string(key), "", ""});
+  stage.StateAs<CopiedKeys>().keys.push_back({db, std::string(key)});
   stage.Ask(db, {"DUMP", std::string(key)}).op = Step::Op::kCopy;
   stage.Ask(db, {"PEXPIRETIME", std::string(key)});
 }
@@ -163,22 +162,21 @@ bool HasFetchedTooMuch(Stage& stage) {
 
 // Puts what has been fetched into the scratch shard.
 Scratch& Restore(Stage& stage) {
-  Words& memory = stage.call().memory;
+  std::vector<CopiedKeys::Key>& keys = stage.StateAs<CopiedKeys>().keys;
   std::vector<std::string>& answers = stage.answers();
-  for (size_t i = 0, at = memory.size() - 2 * answers.size(); i < answers.size(); i += 2) {
-    memory[at + 2 * i + 2] = std::move(answers[i]);
-    memory[at + 2 * i + 3] = std::move(answers[i + 1]);
+  const std::span<CopiedKeys::Key> fetched = std::span(keys).last(answers.size() / 2);
+  for (size_t i = 0; i < fetched.size(); ++i) {
+    fetched[i].dump = std::move(answers[2 * i]);
+    fetched[i].deadline_ms = std::max<int64_t>(IntegerOf(answers[2 * i + 1]), 0);
   }
   answers.clear();
   Scratch& scratch = stage.BeginScratch();
-  for (size_t i = 0; i < memory.size(); i += kCopyWordCount) {
-    const DbIndex db(static_cast<uint32_t>(ParseUint64(memory[i]).value_or(0)));
-    scratch.Admit(db, memory[i + 1]);
-    if (IsNull(memory[i + 2])) continue;
-    const std::string deadline = std::to_string(std::max<int64_t>(IntegerOf(memory[i + 3]), 0));
-    const std::string_view restore[] = {"RESTORE", memory[i + 1], deadline, TextOf(memory[i + 2]),
-                                        "ABSTTL"};
-    scratch.Replay(db, restore);
+  for (const CopiedKeys::Key& key : keys) {
+    scratch.Admit(key.db, key.name);
+    if (IsNull(key.dump)) continue;
+    const std::string deadline = std::to_string(key.deadline_ms);
+    const std::string_view restore[] = {"RESTORE", key.name, deadline, TextOf(key.dump), "ABSTTL"};
+    scratch.Replay(key.db, restore);
   }
   return scratch;
 }
@@ -243,7 +241,6 @@ bool WriteBack(Stage& stage, Scratch& scratch, Scratch::Result* result) {
 void PlanMove(Stage& stage) {
   const Words& args = stage.call().args;
   if (SendsWhole(stage)) return;
-  if (stage.call().is_last_stage) return stage.ReplyInteger(1);
   if (stage.number() == 0) {
     stage.Ask({"SISMEMBER", args[1], args[3]});
     stage.Ask({"SCARD", args[1]});
@@ -255,7 +252,7 @@ void PlanMove(Stage& stage) {
   if (IntegerOf(stage.answers()[0]) == 0) return stage.ReplyInteger(0);
   stage.Ask({"SREM", args[1], args[3]});
   stage.Ask({"SADD", args[2], args[3]});
-  EndsWith(stage, {});
+  stage.EndWithReply(EncodedInteger(1));
 }
 
 }  // namespace
@@ -271,14 +268,13 @@ void PlanOverCopies(Stage& stage) {
     return;
   }
   if (stage.PassesOnError()) return;
-  if (call.is_last_stage) return stage.Reply(std::move(call.memory[0]));
   if (HasFetchedTooMuch(stage)) return stage.Reply(std::string(kCopiesTooLarge));
   Scratch& scratch = Restore(stage);
   const bool has_patterns = stage.number() == 1 && ReadsByPattern(*call.command, stage.argv());
   if (has_patterns && FetchByPatterns(stage, scratch)) return;
   Scratch::Result result = stage.RunInScratch();
   if (!WriteBack(stage, scratch, &result)) return stage.Reply(std::move(result.reply));
-  EndsWith(stage, std::move(result.reply));
+  stage.EndWithReply(std::move(result.reply), Stage::Holds::kUnlessError);
 }
 
 Plan KeyPlanOf(const Command& command) {
@@ -311,22 +307,20 @@ void PlanWatch(Stage& stage) {
 }
 
 void PlanCheckWatches(Stage& stage) {
-  if (stage.number() > 0) return stage.ReplyInteger(std::ranges::count(stage.answers(), "0"));
   const Words& args = stage.call().args;
   for (size_t i = 0; i < args.size(); i += 2) {
     const DbIndex db(static_cast<uint32_t>(ParseUint64(args[i + 1]).value_or(0)));
     stage.OnKey(Step::Op::kCheckWatch, db, {args[i]});
   }
-  stage.IsLast();
+  stage.EndWith([](Stage& last) { last.ReplyInteger(std::ranges::count(last.answers(), "0")); });
 }
 
 void PlanAwait(Stage& stage) {
-  if (stage.number() > 0) return stage.Reply(std::string(kOkReply));
   const Words& args = stage.call().args;
   for (size_t i = 0; i < args.size(); i += 2) {
     stage.OnKey(Step::Op::kAwait, stage.call().db, {args[i], args[i + 1]});
   }
-  stage.IsLast();
+  stage.EndWithReply(std::string(kOkReply));
 }
 
 }  // namespace torc::cluster

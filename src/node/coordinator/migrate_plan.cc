@@ -3,7 +3,6 @@
 // servers, as after a timeout.
 
 #include <algorithm>
-#include <memory>
 #include <utility>
 
 #include "features/keys/migration.h"
@@ -29,9 +28,7 @@ void FetchMigrated(Stage& stage) {
     stage.Ask({"DUMP", std::string(key)}).op = Step::Op::kCopy;
     stage.Ask({"PTTL", std::string(key)});
   }
-  auto state = std::make_unique<MigrationState>();
-  state->migration = *std::move(migration);
-  stage.call().state = std::move(state);
+  stage.StateAs<MigrationState>().migration = *std::move(migration);
 }
 
 // False if none of the keys exists.
@@ -59,17 +56,14 @@ bool BeginMigrationTalk(Stage& stage, MigrationState* state) {
 void PlanMigrate(Stage& stage) {
   if (stage.number() == 0) return FetchMigrated(stage);
   if (stage.PassesOnError()) return;
-  auto& state = static_cast<MigrationState&>(*stage.call().state);
+  auto& state = stage.StateAs<MigrationState>();
   if (stage.number() == 1 && !BeginMigrationTalk(stage, &state)) return stage.Reply("+NOKEY\r\n");
   MigrationTalk& talk = *state.talk;
-  if (!stage.call().is_last_stage) {
-    if (talk.Continue()) return stage.Yield();
-    if (!state.migration.copy && !talk.taken().empty()) {
-      for (const std::string_view key : talk.taken()) stage.Ask({"DEL", std::string(key)});
-      return stage.IsLast();
-    }
-  }
-  stage.Reply(talk.failure().empty() ? "+OK\r\n" : EncodedError(talk.failure()));
+  if (talk.Continue()) return stage.Yield();
+  std::string reply = talk.failure().empty() ? "+OK\r\n" : EncodedError(talk.failure());
+  if (state.migration.copy || talk.taken().empty()) return stage.Reply(std::move(reply));
+  for (const std::string_view key : talk.taken()) stage.Ask({"DEL", std::string(key)});
+  stage.EndWithReply(std::move(reply), Stage::Holds::kUnlessError);
 }
 
 }  // namespace torc::cluster

@@ -26,16 +26,17 @@ bool HasAllReplies(Stage& stage, Nodes nodes) {
   return !stage.PassesOnError();
 }
 
-// Inside a transaction the message leaves after the commit (TxnProgram::Publish).
-void PlanPublish(Stage& stage) {
-  if (stage.number() == 0) {
-    const Step::Op op = stage.call().is_inside ? Step::Op::kCountReceivers : Step::Op::kPublish;
-    stage.OnNodes(Nodes::kAllThatAnswer, op, stage.call().args);
-    return stage.IsLast();
-  }
+void ReplyReceivers(Stage& stage) {
   int64_t sum = 0;
   for (const std::string& count : stage.answers()) sum += ParseInt64(count).value_or(0);
   stage.ReplyInteger(sum);
+}
+
+// Inside a transaction the message leaves after the commit (TxnProgram::Publish).
+void PlanPublish(Stage& stage) {
+  const Step::Op op = stage.call().is_inside ? Step::Op::kCountReceivers : Step::Op::kPublish;
+  stage.OnNodes(Nodes::kAllThatAnswer, op, stage.call().args);
+  stage.EndWith(ReplyReceivers);
 }
 
 std::set<std::string_view> UnionOf(const std::vector<std::string>& arrays) {
@@ -105,13 +106,6 @@ void PlanClientList(Stage& stage) {
   std::string lines;
   for (const std::string& answer : stage.answers()) lines += TextOf(answer);
   stage.ReplyBy([&](ReplyWriter& reply) { reply.Verbatim("txt", lines); });
-}
-
-void PlanSharedText(Stage& stage) {
-  if (stage.number() == 0)
-    return stage.OnNodes(Nodes::kThis, Step::Op::kNodeCommand, stage.call().args);
-  if (stage.number() > 1) return AwaitSharedText(stage, std::nullopt);
-  if (!stage.PassesOnError()) AwaitSharedText(stage, std::move(stage.answers()[0]));
 }
 
 // CLIENT TRACKING and MONITOR, before they run on the connection.
@@ -266,6 +260,38 @@ Words DigestedCallOf(const Call& call) {
   }
 }
 
+struct SpreadingChange final : PlanState {
+  std::string reply;
+  UnixMs until;
+};
+
+void CompareDigests(Stage& stage) {
+  auto& change = stage.StateAs<SpreadingChange>();
+  std::vector<std::string>& answers = stage.answers();
+  std::erase(answers, "");
+  const bool is_same = std::ranges::adjacent_find(answers, std::not_equal_to()) == answers.end();
+  if (is_same || stage.state().parts.shard->now() >= change.until)
+    return stage.Reply(std::move(change.reply));
+  stage.OnNodes(Nodes::kAllThatAnswer, Step::Op::kDigest, DigestedCallOf(stage.call()));
+}
+
+// Users, libraries and indexes reach other nodes with the topology, a heartbeat after its commit. The reply
+// waits for that, since the client's next connection may be to any node.
+void AwaitSharedText(Stage& stage, std::string reply) {
+  constexpr int64_t kPatienceMs = 1000;
+  auto& change = stage.StateAs<SpreadingChange>();
+  change.reply = std::move(reply);
+  change.until = UnixMs(stage.state().parts.shard->now().value() + kPatienceMs);
+  stage.OnNodes(Nodes::kAllThatAnswer, Step::Op::kDigest, DigestedCallOf(stage.call()));
+  stage.GoOnWith(CompareDigests);
+}
+
+void PlanSharedText(Stage& stage) {
+  if (stage.number() == 0)
+    return stage.OnNodes(Nodes::kThis, Step::Op::kNodeCommand, stage.call().args);
+  if (!stage.PassesOnError()) AwaitSharedText(stage, std::move(stage.answers()[0]));
+}
+
 }  // namespace
 
 bool SetsSharedConfig(Argv argv) {
@@ -287,26 +313,8 @@ void PlanFetchScript(Stage& stage) {
                 {"SCRIPT", "LOAD", std::string(TextOf(*text))});
 }
 
-// Users, libraries and indexes reach other nodes with the topology, a heartbeat after its commit. The reply
-// waits for that, since the client's next connection may be to any node.
-void AwaitSharedText(Stage& stage, std::optional<std::string> reply) {
-  constexpr int64_t kPatienceMs = 1000;
-  Call& call = stage.call();
-  std::vector<std::string>& answers = stage.answers();
-  const int64_t now_ms = stage.state().parts.shard->now().value();
-  if (reply.has_value()) {
-    call.memory = {*std::move(reply), std::to_string(now_ms + kPatienceMs)};
-  } else {
-    std::erase(answers, "");
-    const bool is_same = std::ranges::adjacent_find(answers, std::not_equal_to()) == answers.end();
-    if (is_same || now_ms >= ParseInt64(call.memory[1]))
-      return stage.Reply(std::move(call.memory[0]));
-  }
-  stage.OnNodes(Nodes::kAllThatAnswer, Step::Op::kDigest, DigestedCallOf(call));
-}
-
 void PlanAwaitSharedText(Stage& stage) {
-  AwaitSharedText(stage, stage.number() == 0 ? std::optional<std::string>("") : std::nullopt);
+  AwaitSharedText(stage, {});
 }
 
 bool ChangesSharedText(const Command& command) {

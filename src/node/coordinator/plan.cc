@@ -121,6 +121,20 @@ void Stage::OnNodes(Nodes nodes, Step::Op op, Words args) {
   }
 }
 
+void Stage::EndWithReply(std::string reply, Holds holds) {
+  call_->known_reply = std::move(reply);
+  const Plan always = [](Stage& last) { last.Reply(std::move(last.call().known_reply)); };
+  const Plan unless_error = [](Stage& last) {
+    if (!last.PassesOnError()) last.Reply(std::move(last.call().known_reply));
+  };
+  EndWith(holds == Holds::kAlways ? always : unless_error);
+}
+
+void Stage::EndWithCommand(Words args) {
+  AskForClient(std::move(args));
+  EndWith([](Stage& last) { last.Reply(std::move(last.answers()[0])); });
+}
+
 void Stage::VoidSteps() {
   for (const auto& [partition, number] : call_->numbers) parts_.attempt->Void(partition, number);
   call_->numbers.clear();

@@ -1,7 +1,8 @@
 #pragma once
 
 // A plan turns one call of a command into steps for partitions and nodes, and their answers into its
-// reply. It runs in stages: each is called with the answers to the steps of the one before.
+// reply. It runs in stages: each is called with the answers to the steps of the one before. The last stage
+// is a function of its own, which the one before names.
 
 #include <memory>
 #include <optional>
@@ -20,7 +21,7 @@ namespace torc::cluster {
 class Stage;
 using Plan = void (*)(Stage& stage);
 
-// What a plan keeps between stages that is not words.
+// What a plan keeps between stages.
 class PlanState {
  public:
   virtual ~PlanState() = default;
@@ -48,7 +49,7 @@ struct Call {
   int stage = 0;
   bool is_last_stage = false;  // its answers make the reply: later calls need not wait for them
   std::vector<std::string> answers{};
-  Words memory{};  // what the plan keeps between stages
+  std::string known_reply{};  // of Stage::EndWithReply
   std::unique_ptr<PlanState> state{};
   std::vector<std::pair<PartitionId, uint64_t>> numbers{};  // of all its steps
 };
@@ -106,8 +107,18 @@ class Stage {
   void OnNodes(Nodes nodes, Step::Op op, Words args);
   // In place of steps: others are served before the next stage of long work.
   void Yield() { yields_ = true; }
-  // No step follows those of this stage.
-  void IsLast() { call_->is_last_stage = true; }
+  // The following stages are those of another plan.
+  void GoOnWith(Plan next) { call_->plan = next; }
+  // No step follows those of this stage. `last` makes the reply of their answers.
+  void EndWith(Plan last) {
+    GoOnWith(last);
+    call_->is_last_stage = true;
+  }
+  // Likewise, where the reply is known. kUnlessError: an error among the answers takes its place.
+  enum class Holds : bool { kAlways, kUnlessError };
+  void EndWithReply(std::string reply, Holds holds = Holds::kAlways);
+  // Likewise, with one command whose reply is the call's.
+  void EndWithCommand(Words args);
   void NoteProgress() { parts_.attempt->NoteProgress(); }
   // The steps so far have no effect after all.
   void VoidSteps();
@@ -193,8 +204,6 @@ bool ChangesSharedText(const Command& command);
 bool NeedsMetadataLock(const ShardState& state, const Command& command);
 // For such a command that has run: waits until the other nodes have its change.
 void PlanAwaitSharedText(Stage& stage);
-// The same as the last stages of another plan, which gives the reply in the first of them.
-void AwaitSharedText(Stage& stage, std::optional<std::string> reply);
 // Whether a CONFIG SET changes a setting that all nodes are to share.
 bool SetsSharedConfig(Argv argv);
 // args: a digest. Loads the script on this node, if another one has it.

@@ -9,19 +9,28 @@
 #include "resp/resp_text.h"
 
 namespace torc::cluster {
+namespace {
+
+struct Pop final : PlanState {
+  std::string empty_reply;  // where no key serves the call
+};
+
+// True if the call's arguments are wrong: then it has its reply.
+bool RefusesPop(Stage& stage) {
+  const std::string& reply = stage.StateAs<Pop>().empty_reply = stage.ReplyWithoutKeys();
+  if (IsError(reply)) stage.Reply(reply);
+  return IsError(reply);
+}
+
+}  // namespace
 
 // BLPOP, BZPOPMIN, LMPOP and their kin: the first key that exists decides.
 void PlanPop(Stage& stage) {
   Call& call = stage.call();
-  if (call.is_last_stage) return stage.Reply(std::move(stage.answers()[0]));
   const std::vector<CallKey> keys = KeysOfCall(*call.command, call.db, stage.argv());
   if (stage.number() == 0) {
-    call.memory = {stage.ReplyWithoutKeys()};
-    if (IsError(call.memory[0])) return stage.Reply(call.memory[0]);
-    if (keys.size() == 1 && !call.has_waited) {
-      stage.AskForClient(call.args);
-      return stage.IsLast();
-    }
+    if (RefusesPop(stage)) return;
+    if (keys.size() == 1 && !call.has_waited) return stage.EndWithCommand(call.args);
     for (const CallKey& key : keys) stage.Ask({"TYPE", std::string(key.text)});
     if (!call.has_waited) return;
     for (const CallKey& key : keys)
@@ -38,7 +47,7 @@ void PlanPop(Stage& stage) {
   };
   size_t chosen = 0;
   while (chosen < keys.size() && !serves(chosen)) ++chosen;
-  if (chosen == keys.size()) return stage.Reply(call.memory[0]);
+  if (chosen == keys.size()) return stage.Reply(stage.StateAs<Pop>().empty_reply);
   const KeySpec& named = call.command->spec.keys[0];
   const bool counts_keys = named.find == KeySpec::Find::kKeyNum;
   const ptrdiff_t first = named.index + named.first_key_at;
@@ -46,29 +55,19 @@ void PlanPop(Stage& stage) {
   if (counts_keys) args.back() = "1";
   args.emplace_back(keys[chosen].text);
   args.insert(args.end(), call.args.begin() + first + std::ssize(keys), call.args.end());
-  stage.AskForClient(std::move(args));
-  stage.IsLast();
+  stage.EndWithCommand(std::move(args));
 }
 
 // LMOVE, RPOPLPUSH and their blocking forms.
 void PlanListMove(Stage& stage) {
   Call& call = stage.call();
   const Words& args = call.args;
-  if (call.is_last_stage) {
-    return stage.Reply(std::move(call.memory.empty() ? stage.answers()[0] : call.memory[0]));
-  }
   const bool names_ends = args.size() >= 5;  // name, two keys, two ends
   const bool takes_left = names_ends && EqualsIgnoreCase(args[3], "LEFT");
   const bool is_near = stage.PartitionOf(args[1]) == stage.PartitionOf(args[2]);
-  const auto send_whole = [&] {
-    call.memory.clear();
-    stage.AskForClient(args);
-    stage.IsLast();
-  };
   if (stage.number() == 0) {
-    if (is_near && !call.has_waited) return send_whole();
-    call.memory = {stage.ReplyWithoutKeys()};
-    if (IsError(call.memory[0])) return stage.Reply(call.memory[0]);
+    if (is_near && !call.has_waited) return stage.EndWithCommand(args);
+    if (RefusesPop(stage)) return;
     stage.Ask({"LINDEX", args[1], takes_left ? "0" : "-1"});
     stage.Ask({"LLEN", args[2]});
     if (call.has_waited) stage.OnKey(Step::Op::kAwait, call.db, {args[1], "1"});
@@ -76,14 +75,13 @@ void PlanListMove(Stage& stage) {
   }
   const std::string& element = stage.answers()[0];
   const bool waits_on = call.has_waited && (IsError(element) || stage.answers()[2] != "1");
-  if (IsNull(element) || waits_on) return stage.Reply(call.memory[0]);
+  if (IsNull(element) || waits_on) return stage.Reply(stage.StateAs<Pop>().empty_reply);
   if (stage.PassesOnError()) return;
-  if (is_near) return send_whole();
+  if (is_near) return stage.EndWithCommand(args);
   const bool puts_left = !names_ends || EqualsIgnoreCase(args[4], "LEFT");
   stage.Ask({puts_left ? "LPUSH" : "RPUSH", args[2], std::string(TextOf(element))});
   stage.Ask({takes_left ? "LPOP" : "RPOP", args[1]});
-  call.memory = {element};
-  stage.IsLast();
+  stage.EndWithReply(element);
 }
 
 void PlanStreamRead(Stage& stage) {

@@ -155,6 +155,14 @@ Words SearchPlan::StepArgs(Stage& stage, std::string partitions) const {
   return args;
 }
 
+struct DeletedDocument final : PlanState {
+  std::string type;  // that its index takes
+};
+
+struct CursorCall final : PlanState {
+  std::string request;
+};
+
 }  // namespace
 
 void PlanSearch(Stage& stage) {
@@ -165,18 +173,17 @@ void PlanSearch(Stage& stage) {
 void PlanDeleteDocument(Stage& stage) {
   Call& call = stage.call();
   if (stage.PassesOnError()) return;
-  if (call.is_last_stage) return stage.Reply(std::move(stage.answers()[0]));
   if (stage.number() > 0) {
-    if (TextOf(stage.answers()[0]) != call.memory[0]) return stage.ReplyInteger(0);
-    stage.Ask({"DEL", call.args[2]});
-    return stage.IsLast();
+    if (TextOf(stage.answers()[0]) != stage.StateAs<DeletedDocument>().type)
+      return stage.ReplyInteger(0);
+    return stage.EndWithCommand({"DEL", call.args[2]});
   }
   if (call.args.size() > 4 || (call.args.size() == 4 && !EqualsIgnoreCase(call.args[3], "DD")))
     return stage.Reply(stage.ReplyWithoutKeys());
   const StatusOr<std::string_view> type = TypeOfDocument(SearchClientOf(stage), call.db);
   if (!type.ok()) return stage.Reply(EncodedError(type.status().message()));
   if (type->empty()) return stage.ReplyInteger(0);
-  call.memory = {std::string(*type)};
+  stage.StateAs<DeletedDocument>().type = *type;
   stage.Ask({"TYPE", call.args[2]});
 }
 
@@ -184,15 +191,15 @@ void PlanDeleteDocument(Stage& stage) {
 void PlanCursor(Stage& stage) {
   if (stage.call().is_inside) return stage.Reply(EncodedError(kSearchInsideTransaction));
   const SearchClient client = SearchClientOf(stage);
-  Words& memory = stage.call().memory;
+  std::string& request = stage.StateAs<CursorCall>().request;
   if (stage.number() == 0) {
     SearchRound round = FirstCursorRound(client);
     if (round.request.empty()) return stage.Reply(std::move(round.reply));
-    memory = {std::move(round.request)};
-    return stage.OnNodes(Stage::Nodes::kAllThatAnswer, Step::Op::kSearch, {"", memory[0]});
+    request = std::move(round.request);
+    return stage.OnNodes(Stage::Nodes::kAllThatAnswer, Step::Op::kSearch, {"", request});
   }
   std::erase(stage.answers(), "");
-  stage.Reply(stage.answers().empty() ? UnansweredCursorRequest(*client.services, memory[0])
+  stage.Reply(stage.answers().empty() ? UnansweredCursorRequest(*client.services, request)
                                       : std::move(stage.answers()[0]));
 }
 
