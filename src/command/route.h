@@ -22,7 +22,7 @@ struct Route {
     kParked,       // nothing happened; tried again when `cause` may have ended
     kWait,         // nothing happened; tried again when earlier replies or other shards are there
     kAnswered,     // needs no run: a follower's copy has replied
-    kCoordinated,  // runs over several nodes; ClusterInterface::Coordinate takes it
+    kCoordinated,  // runs over several nodes; ClusterRouter::Coordinate takes it
     kRedirect,     // `node` serves the slot: MOVED, unless it is forwarded
     kNoLeader,     // no leader of the slot is known: an error, unless it is forwarded
     kRefused,      // the client gets `error`
@@ -39,6 +39,10 @@ struct Route {
   static constexpr Route Redirect(uint16_t node) { return {.kind = Kind::kRedirect, .node = node}; }
 
   bool is_local() const { return kind == Kind::kLocal; }
+  // The call runs here, as ClusterRouter::FormOf says.
+  static constexpr bool HasOwnForm(Kind of) {
+    return of == Kind::kAvailable || of == Kind::kCurrent;
+  }
   bool is_for_another_node() const { return kind == Kind::kRedirect || kind == Kind::kNoLeader; }
   bool asks_for_repeat() const { return is_for_another_node() || is_temporary; }
 

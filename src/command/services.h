@@ -200,6 +200,7 @@ class Scripting;
 class TrackingTable;
 
 class ClusterInterface;
+class ClusterRouter;
 class Forwarder;
 
 struct Services;
@@ -273,12 +274,13 @@ struct Services {
   CommandLog* large_replies = nullptr;
   Outbox* outbox = nullptr;
   PubsubRegistry* pubsub = nullptr;
-  Dispatcher* dispatcher = nullptr;     // for commands that run others: EXEC, scripts
-  BusyHost* busy_host = nullptr;        // null: nobody is served while a script runs
-  Router* router = nullptr;             // null: there is one shard
-  ClientDirectory* clients = nullptr;   // all of the process; null: no clients but the caller
-  ClusterInterface* cluster = nullptr;  // null: this is no cluster's node
-  Forwarder* forwarder = nullptr;       // null: other nodes' calls are not forwarded
+  Dispatcher* dispatcher = nullptr;         // for commands that run others: EXEC, scripts
+  BusyHost* busy_host = nullptr;            // null: nobody is served while a script runs
+  Router* router = nullptr;                 // null: there is one shard
+  ClientDirectory* clients = nullptr;       // all of the process; null: no clients but the caller
+  ClusterInterface* cluster = nullptr;      // null: this is no cluster's node
+  ClusterRouter* cluster_router = nullptr;  // likewise
+  Forwarder* forwarder = nullptr;           // null: other nodes' calls are not forwarded
   const ClusterVersion* cluster_version = nullptr;  // null: this is no cluster's node
 };
 

@@ -81,6 +81,9 @@ class Eviction {
   Eviction(const EvictionOptions* options, Keyspace* keyspace, MemoryBudget* budget, Clock* clock)
       : options_(options), keyspace_(keyspace), budget_(budget), clock_(clock) {}
 
+  // Whether values can leave memory without being lost.
+  bool can_spill() const { return keyspace_->tier() != nullptr; }
+
   // Whether there is any limit: only then is the rest worth asking.
   bool limited() const { return budget_->limited() || pool_limits_.has_ceilings(); }
   // Whether keys may go at all.

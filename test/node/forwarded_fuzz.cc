@@ -9,10 +9,10 @@
 #include "cluster/topology/node_metadata.h"
 #include "command/cluster/available_policy.h"
 #include "node/transfer/snapshot_transfer.h"
+#include "node/wire/call_message.h"
 #include "node/wire/compared_range.h"
 #include "node/wire/messages.h"
 #include "node/wire/partition_state.h"
-#include "node/wire/txn_message.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
   using namespace torc::cluster;
@@ -20,8 +20,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
   if (const auto words = DecodeCopyWords(bytes)) {
     TORC_CHECK(DecodeCopyWords(EncodeCopyWords(*words)) == words, "words about copies come back");
   }
-  if (const auto message = DecodeTxnMessage(bytes)) {
-    TORC_CHECK(DecodeTxnMessage(EncodeTxnMessage(*message)) == message,
+  if (const auto message = DecodeCallMessage(bytes)) {
+    TORC_CHECK(DecodeCallMessage(EncodeCallMessage(*message)) == message,
                "a transaction's message comes back");
   }
   if (const auto record = DecodeTxnRecord(bytes)) {

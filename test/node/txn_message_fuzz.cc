@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "base/check.h"
-#include "node/wire/txn_message.h"
+#include "node/wire/call_message.h"
 #include "node/wire/unit_codec.h"
 
 namespace torc::cluster {
@@ -49,7 +49,7 @@ void CheckUnit(std::string_view bytes) {
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
   using namespace torc::cluster;
   const std::string_view bytes(reinterpret_cast<const char*>(data), size_bytes);
-  CheckCodec(bytes, DecodeTxnMessage, EncodeTxnMessage);
+  CheckCodec(bytes, DecodeCallMessage, EncodeCallMessage);
   CheckCodec(bytes, DecodeTxnRecord, EncodeTxnRecord);
   CheckCodec(bytes, DecodeHandedInterests, EncodeHandedInterests);
   CheckCodec(bytes, DecodeKeyList, EncodeKeyList);

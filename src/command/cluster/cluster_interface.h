@@ -1,7 +1,7 @@
 #pragma once
 
-// What commands see of the cluster this process is a node of: a cluster map of nodes and slots, and
-// whether a call may run here. The server implements it; without a cluster there is none.
+// What commands see of the cluster this process is a node of: a map of nodes and slots, its metadata and
+// its figures. The server implements it; without a cluster there is none.
 
 #include <cstddef>
 #include <cstdint>
@@ -17,10 +17,8 @@
 #include "base/cluster_version.h"
 #include "base/ids.h"
 #include "command/cluster/available_policy.h"
-#include "command/route.h"
 #include "command/session/cluster_session.h"
 #include "command/session/quorum.h"
-#include "command/session/stamp.h"
 #include "command/spec/arg_cursor.h"
 #include "store/database.h"
 
@@ -28,8 +26,6 @@ namespace torc {
 
 struct ClusterHealth;
 class Keyspace;
-struct Command;
-struct Services;
 struct Session;
 
 // A slot's number, if `args` is still ok then.
@@ -220,24 +216,8 @@ using TableVisitor = std::function<void(const Keyspace& values, PartitionId part
 class ClusterInterface {
  public:
   virtual ~ClusterInterface() = default;
-  // Which node runs the call. `hint`: its first key, if that is known.
-  virtual Route RouteOf(Session& session, const Command& command, Argv argv,
-                        const KeyRef& hint) = 0;
-  // The error for a route of kRedirect: "MOVED 42 10.0.0.1:6379". Valid until the next call.
-  virtual std::string_view Redirection(const Session& session, const Route& route) = 0;
-  // The quick way for most calls, which read one key: the services that have it, if the route is local.
-  // Null: RouteOf must be asked. `unobserved` is the command, unless anything may observe the client.
-  virtual const Services* AdmitsRead(Session& /*session*/, const KeyRef& /*key*/,
-                                     const Command* /*unobserved*/) {
-    return nullptr;
-  }
-  // The services with which a read runs that has just got the route kCurrent.
-  virtual const Services* ServicesOfCurrent() const { return nullptr; }
   // CONFIG SET has run. With all shards.
   virtual void NoteSettings() {}
-  // Whether the command that runs may read a key of this partition that it has not named, as SORT does.
-  virtual bool AdmitsLookup(PartitionId /*partition*/) { return true; }
-  virtual const Command& AvailableForm(const Command& command) const { return command; }
   // Appends the available keys of whole slots from `slot` on, until it has looked at about so many.
   // Returns the next slot, kSlotCount at the end.
   virtual int ListAvailable(DbIndex db, int slot, size_t count_goal,
@@ -252,22 +232,12 @@ class ClusterInterface {
   // moves the place on.
   virtual ChangesRead ReadChanges(std::string* place, bool with_available,
                                   const ChangeVisitor& visit) const = 0;
-  // Reads a copy of what another node leads, where RouteOf has set Session::reads_copy; false if the copy is not here.
-  virtual bool ReadCopy(Session& session, Argv argv) = 0;
   // Where a SCAN that began at this Unix time finds the keys of a partition.
   struct Scanned {
     const Keyspace* keyspace = nullptr;  // null: it passes over them
     bool is_gone = false;                // it should return them, and they have left this node
   };
   virtual Scanned ScanOf(PartitionId partition, int64_t began_s) const = 0;
-  // A client that had waited got its reply, from what the last command changed.
-  virtual void HoldServed(Session& session) = 0;
-  // Why a call of the script that runs may not run: scripts stay within one slot.
-  virtual std::string_view RefusalInScript(DbIndex db, const Command& command, Argv argv) = 0;
-  // The same for a script that is tried in its slot: false if the call needs a transaction.
-  virtual bool StaysInSlot(DbIndex /*db*/, const Command& /*command*/, Argv /*argv*/) {
-    return false;
-  }
   // Other nodes' subscribers hear the message, too.
   virtual void Publish(std::string_view channel, std::string_view message) = 0;
   // Why such a text cannot be made or changed now; empty if it can. `bytes`: about its size.
@@ -280,19 +250,10 @@ class ClusterInterface {
   virtual bool HasJustFollowed(ClusterText kind, std::string_view name) const = 0;
   virtual ClusterSession& SessionOf(Session& session) = 0;
   // --- For clients of standalone-port
-  // Begins a call whose route is kCoordinated. The reply comes by the session's outbox.
-  virtual void Coordinate(Session& /*session*/, const Command& /*command*/, Argv /*argv*/) {}
-  // The session of such a call ends.
+  // The session of a coordinated call ends.
   virtual void Abandon(Session& /*session*/) {}
   // Ends its wait for keys: with this error, or as by its timeout. With the session's shard.
   virtual void Unblock(const Session& /*session*/, std::string_view /*error*/) {}
-  // Whether a transaction has locked a key that the call needs. With the shards of its keys.
-  virtual bool IsLocked(const Command& /*command*/, Argv /*argv*/) { return false; }
-  // The reply to a stamped write that must not run, because it has or is void; else empty.
-  virtual std::string Recall(const Session& /*link*/, const Stamp& /*stamp*/) { return {}; }
-  // It has run, and its unit is still open. `reply`: empty if that is not at hand.
-  virtual void KeepReceipt(const Stamp& /*stamp*/, std::string_view /*reply*/,
-                           bool /*has_effects*/) {}
   // A keyspace event of the unit under way, for subscribers on the standalone ports of other nodes.
   virtual void Announce(std::string_view /*channel*/, std::string_view /*message*/) {}
   // The keys of an invalidation, in RESP, for a client that another node may have.

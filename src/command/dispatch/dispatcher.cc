@@ -8,7 +8,7 @@
 #include "base/ids.h"
 #include "command/acl/access.h"
 #include "command/blocking.h"
-#include "command/cluster/cluster_interface.h"
+#include "command/cluster/cluster_router.h"
 #include "command/dispatch/dispatcher_run.h"
 #include "command/observers/client_line.h"
 #include "command/observers/monitors.h"
@@ -54,13 +54,13 @@ int Dispatcher::Serve(Session& visitor, const Command& command, Argv argv, const
   const size_t reply_from = visitor.replies.bytes().size();
   ReplyWriter reply(&visitor.replies.bytes(), visitor.protocol);
   const Services* of_keys = services_;
-  if (services_->cluster != nullptr) [[unlikely]] {
+  if (services_->cluster_router != nullptr) [[unlikely]] {
     // Another node may lead the key by now.
     const Route route = RouteInCluster(visitor, command, argv, hint, reply);
     TORC_CHECK(route.kind != Route::Kind::kParked,
                "who serves others' clients lets such requests wait");
     if (route.kind == Route::Kind::kCurrent) {
-      of_keys = services_->cluster->ServicesOfCurrent();
+      of_keys = services_->cluster_router->FormOf(route.kind, command).services;
     } else if (!route.is_local()) {
       Finish(visitor, reply_from, nullptr, ReplyMode::kOn);
       return route.kind == Route::Kind::kRedirect ? route.slot : kNoSlot;
@@ -101,7 +101,7 @@ bool Dispatcher::TryScript(Session& session, const Command& command, Argv argv, 
       services_->keyspace->locks().keys_are_locked()) {
     return false;
   }
-  if (services_->keyspace->tier() != nullptr &&
+  if (services_->keyspace->locks().keys_may_delay() &&
       ReadinessOf(*services_, session, command, argv, {}) != Readiness::kReady) {
     return false;
   }
@@ -109,7 +109,7 @@ bool Dispatcher::TryScript(Session& session, const Command& command, Argv argv, 
   ReplyWriter reply(&session.replies.bytes(), session.protocol);
   if (session.visiting) {
     // Another node may lead the keys by now, and it is this shard that makes room.
-    ClusterInterface* const cluster = services_->cluster;
+    ClusterRouter* const cluster = services_->cluster_router;
     if (cluster != nullptr && !cluster->RouteOf(session, command, argv, {}).is_local())
       return false;
     if (services_->eviction->limited() && !RoomFor(session, command, argv, reply)) {
@@ -167,7 +167,7 @@ void Dispatcher::RunForScript(CommandContext& outer, Session& session, const Com
 
 void Dispatcher::Run(CommandContext& context, const KeyRef& hint) {
   std::optional<LoadedKeys> keys;
-  if (context.services.keyspace->tier() != nullptr) [[unlikely]] {
+  if (context.services.keyspace->locks().keys_may_delay()) [[unlikely]] {
     keys.emplace(context.services, context.session, context.command, context.argv);
     if (keys->readiness() != Readiness::kReady)
       return context.reply.Error(NoteUnready(context.session, keys->readiness()));

@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "command/acl/access.h"
-#include "command/cluster/cluster_interface.h"
+#include "command/cluster/cluster_router.h"
 #include "command/cluster/forwarder.h"
 #include "command/cluster/sentinel_view.h"
 #include "command/dispatch/dispatcher.h"
@@ -16,7 +16,6 @@
 #include "command/observers/client_line.h"
 #include "command/observers/process_totals.h"
 #include "command/pool/pool_writes.h"
-#include "command/tier/readiness.h"
 #include "resp/errors.h"
 
 namespace torc {
@@ -91,7 +90,8 @@ void ReplyNotRun(const Services& services, Session& session, const Command& comm
     session.transaction->aborted = true;
   }
   std::string_view error = route.error;
-  if (route.kind == Route::Kind::kRedirect) error = services.cluster->Redirection(session, route);
+  if (route.kind == Route::Kind::kRedirect)
+    error = services.cluster_router->Redirection(session, route);
   if (route.kind == Route::Kind::kNoLeader) error = errors::kSlotNotServed;
   if (session.forward_round == 0 || !route.asks_for_repeat()) {
     reply.Error(error);
@@ -187,10 +187,9 @@ bool Dispatcher::RoomFor(Session& session, const Command& command, Argv argv, Re
   }
   if (outcome < Eviction::Outcome::kLater) [[likely]]
     return true;
-  // Until another shard has made room only small commands may go on. With a disk tier all may:
-  // whichever shard gets the value can spill it.
-  if (outcome == Eviction::Outcome::kLater &&
-      (IsSmall(argv) || services_->keyspace->tier() != nullptr))
+  // Until another shard has made room only small commands may go on. All may if whichever shard
+  // gets the value can spill it.
+  if (outcome == Eviction::Outcome::kLater && (IsSmall(argv) || services_->eviction->can_spill()))
     return true;
   // How much a client may queue is limited by client-query-buffer-limit.
   if ((CallFlags(*services_, session, command, argv) & kDenyOom) == 0) return true;
@@ -249,14 +248,10 @@ bool Dispatcher::Admit(Session& session, const Command& command, Argv argv, cons
 
 Route Dispatcher::FollowRoute(Session& session, const Command& command, Argv argv, Route route,
                               ReplyWriter& reply) {
-  if (route.kind == Route::Kind::kAvailable && !session.forwards) return route;
+  if (Route::HasOwnForm(route.kind) && !session.forwards) return route;
   if (!route.is_local() && session.reads_copy) {
-    if (services_->keyspace->tier() != nullptr && !session.visiting &&
-        AwaitsNamedKeys(*services_, session, command, argv)) {
-      route = Route::Parked(WaitCause::kTier);
-    } else if (services_->cluster->ReadCopy(session, argv)) {
-      return {.kind = Route::Kind::kAnswered};
-    }
+    route = services_->cluster_router->ReadCopy(session, command, argv, route);
+    if (route.kind == Route::Kind::kAnswered) return route;
   }
   if (Defers(session, route.cause)) return route;
   if (services_->forwarder != nullptr && !session.visiting) {
@@ -285,7 +280,7 @@ Outcome Dispatcher::Queue(Session& session, const Command& command, Argv argv, R
 
 Outcome Dispatcher::Coordinate(Session& session, const Command& command, Argv argv, UnixMs now) {
   if (Defers(session, CauseToWait(session, command, argv, now))) return Outcome::kDeferred;
-  services_->cluster->Coordinate(session, command, argv);
+  services_->cluster_router->Coordinate(session, command, argv);
   return Outcome::kBlocked;
 }
 

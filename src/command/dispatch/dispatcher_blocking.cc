@@ -5,7 +5,7 @@
 
 #include "command/acl/access.h"
 #include "command/blocking.h"
-#include "command/cluster/cluster_interface.h"
+#include "command/cluster/cluster_router.h"
 #include "command/dispatch/dispatcher.h"
 #include "command/dispatch/routing.h"
 
@@ -62,7 +62,8 @@ void Dispatcher::ServeWaiting(const std::pair<DbIndex, std::string>& key, UnixMs
     }
     BorrowForWaiting(*services_, *session);
     if (session->close_after_reply) continue;  // killed: it takes nothing any more
-    if ((owner.locks().locks_keys() || services_->cluster != nullptr) && !MayServe(*session)) {
+    if ((owner.locks().locks_keys() || services_->cluster_router != nullptr) &&
+        !MayServe(*session)) {
       stands_back = true;
       continue;
     }
@@ -96,7 +97,8 @@ bool Dispatcher::RunAgain(Session& session, UnixMs now) {
     Finish(session, reply_from, &command, mode);
   }
   outbox.EndExecuting(before);
-  if (served && services_->cluster != nullptr) services_->cluster->HoldServed(session);
+  if (served && services_->cluster_router != nullptr)
+    services_->cluster_router->HoldServed(session);
   if (served) services_->outbox->NoteOutput(session);
   return served;
 }

@@ -9,7 +9,7 @@
 #include "command/acl/access.h"
 #include "command/acl/audit_log.h"
 #include "command/blocking.h"
-#include "command/cluster/cluster_interface.h"
+#include "command/cluster/cluster_router.h"
 #include "command/cluster/script_calls.h"
 #include "command/dispatch/dispatcher.h"
 #include "command/observers/monitors.h"
@@ -116,7 +116,7 @@ template <bool kCalm>
                                                                const KeyRef& key,
                                                                ReplyWriter& reply) {
   if (session.internal) return {};
-  const Route route = services_->cluster->RouteOf(session, command, argv, key);
+  const Route route = services_->cluster_router->RouteOf(session, command, argv, key);
   if (route.is_local() && !session.forwards) [[likely]]
     return route;
   return FollowRoute(session, command, argv, route, reply);
@@ -128,11 +128,12 @@ template <bool kCalm>
 [[gnu::always_inline]] inline bool Dispatcher::NeedsRoute(Session& session, const Command& command,
                                                           const KeyRef& key,
                                                           const Services** of_keys) {
-  if (services_->cluster == nullptr) [[likely]]
+  if (services_->cluster_router == nullptr) [[likely]]
     return false;
   const bool is_read =
       command.reads_one_key && (kCalm || (key.text.data() != nullptr && !session.internal));
-  if (is_read) *of_keys = services_->cluster->AdmitsRead(session, key, kCalm ? &command : nullptr);
+  if (is_read)
+    *of_keys = services_->cluster_router->AdmitsRead(session, key, kCalm ? &command : nullptr);
   return *of_keys == nullptr;
 }
 
@@ -217,10 +218,10 @@ template <bool kCalm>
     if (!kCalm && command->Has(kQuorumPrefix)) return ExecutePrefixed(session, *command, argv, now);
     const Route::Kind route = RouteInCluster(session, *command, argv, prepared.key, reply).kind;
     if (route == Route::Kind::kCoordinated) return Coordinate(session, *command, argv, now);
-    if (route == Route::Kind::kAvailable) {
-      command = &services_->cluster->AvailableForm(*command);
-    } else if (route == Route::Kind::kCurrent) {
-      of_keys = services_->cluster->ServicesOfCurrent();
+    if (Route::HasOwnForm(route)) {
+      const ClusterRouter::Form form = services_->cluster_router->FormOf(route, *command);
+      command = form.command;
+      of_keys = form.services;
     } else if (route != Route::Kind::kLocal) {
       if (route == Route::Kind::kWait) session.last_command = command_before;  // not done yet
       if (OutcomeOf(route) != Outcome::kDone) return OutcomeOf(route);

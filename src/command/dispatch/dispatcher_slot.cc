@@ -12,7 +12,7 @@ Outcome Dispatcher::ExecuteInSlot(Session& session, const Command& command, Argv
   const Stamp* const stamp = std::exchange(session.stamp, nullptr);
   Buffer& out = session.replies.bytes();
   const size_t reply_from = out.size();
-  if (stamp != nullptr) out.Append(services_->cluster->Recall(session, *stamp));
+  if (stamp != nullptr) out.Append(services_->cluster_router->Recall(session, *stamp));
   if (out.size() > reply_from) return Outcome::kDone;
   // Room is made before the unit begins: an eviction is not taken back with the script.
   const bool may_run = !services_->process->monitors->any() &&
@@ -26,8 +26,8 @@ Outcome Dispatcher::ExecuteInSlot(Session& session, const Command& command, Argv
   services_->feed->BeginUnit();
   const bool has_run = may_run && RunTrial(context, reply_from);
   if (has_run && stamp != nullptr) {
-    services_->cluster->KeepReceipt(*stamp, out.view().substr(reply_from),
-                                    services_->keyspace->stats().changes != changes);
+    services_->cluster_router->KeepReceipt(*stamp, out.view().substr(reply_from),
+                                           services_->keyspace->stats().changes != changes);
   }
   services_->feed->EndUnit();
   if (has_run) Finish(session, reply_from, &command, session.reply_mode);

@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "command/cluster/cluster_interface.h"
+#include "command/cluster/cluster_router.h"
 #include "command/dispatch/dispatcher.h"
 #include "command/session/blocked_command.h"
 #include "resp/errors.h"
@@ -13,9 +13,8 @@ namespace torc {
 void Dispatcher::RunStamped(CommandContext& context, const KeyRef& hint, size_t reply_from) {
   Session& session = context.session;
   const Stamp& stamp = *std::exchange(session.stamp, nullptr);
-  // Any owner takes such a write, which is idempotent. Only the leader has receipts.
-  if (context.command.is_on_available_keys) return Run(context, hint);
-  if (const std::string known = services_->cluster->Recall(session, stamp); !known.empty()) {
+  if (!services_->cluster_router->NeedsReceipt(context.command)) return Run(context, hint);
+  if (const std::string known = services_->cluster_router->Recall(session, stamp); !known.empty()) {
     if (context.command.Has(kRunsQueue)) session.transaction.reset();
     return context.reply.Raw(known);
   }
@@ -34,7 +33,8 @@ void Dispatcher::RunStamped(CommandContext& context, const KeyRef& hint, size_t 
   Buffer& out = session.replies.bytes();
   const std::string_view reply = is_in_place ? out.view().substr(reply_from) : std::string_view();
   if (!waits && !is_aborted) {
-    services_->cluster->KeepReceipt(stamp, reply, services_->keyspace->stats().changes != changes);
+    services_->cluster_router->KeepReceipt(stamp, reply,
+                                           services_->keyspace->stats().changes != changes);
   }
   services_->feed->EndUnit();
   if (stamp.is_repeat == 0 || !reply.starts_with('-')) return;

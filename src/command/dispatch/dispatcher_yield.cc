@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "command/blocking.h"
-#include "command/cluster/cluster_interface.h"
+#include "command/cluster/cluster_router.h"
 #include "command/dispatch/dispatcher.h"
 #include "command/long_calls.h"
 
@@ -48,7 +48,8 @@ void Dispatcher::ServeUnserved() {
 bool Dispatcher::MayServe(const Session& waiting) const {
   const BlockedCommand& blocked = *waiting.blocked;
   const std::vector<std::string_view> argv(blocked.args.begin(), blocked.args.end());
-  if (services_->cluster != nullptr && services_->cluster->IsLocked(*blocked.command, argv)) {
+  if (services_->cluster_router != nullptr &&
+      services_->cluster_router->IsLocked(*blocked.command, argv)) {
     return false;
   }
   return !services_->keyspace->locks().keys_are_locked() ||

@@ -77,7 +77,7 @@ struct Command {
   bool reads_one_key = false;         // and changes nothing
   bool is_plain = false;              // it touches its keys and nothing else, and never waits
   bool waits_for_keys = false;        // it would be plain, but may block
-  bool is_on_available_keys = false;  // it is a ClusterInterface::AvailableForm
+  bool is_on_available_keys = false;  // it is the ClusterRouter::Form for them
   const Command* container = nullptr;
   std::vector<const Command*> subcommands;
 

@@ -205,7 +205,8 @@ bool HasNothingToLoad(const Services& services, const Session& session, const Co
 LoadedKeys::LoadedKeys(const Services& services, const Session& session, const Command& command,
                        Argv argv)
     : services_(services) {
-  if (RunsOtherCommands(command) || services.keyspace->tier()->shared().cold_bytes() == 0) return;
+  const KeyspaceTier* const tier = services.keyspace->tier();
+  if (tier == nullptr || RunsOtherCommands(command) || tier->shared().cold_bytes() == 0) return;
   if (IsTooLarge(services, session, command, argv)) {
     readiness_ = Readiness::kTooLarge;
     return;

@@ -53,7 +53,7 @@ inline FetchPart FetchPartOf(const Command& command, Argv argv) {
 }
 
 // Loads what a command that is about to run lacks of its keys, and blocks for that: so no handler takes
-// an unreadable key for an absent one. There must be a tier.
+// an unreadable key for an absent one.
 class LoadedKeys {
  public:
   // The services and the arguments must outlive it.

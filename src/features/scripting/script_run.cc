@@ -5,7 +5,7 @@
 #include "base/ids.h"
 #include "base/log.h"
 #include "command/acl/access.h"
-#include "command/cluster/cluster_interface.h"
+#include "command/cluster/cluster_router.h"
 #include "command/dispatch/dispatcher.h"
 #include "command/dispatch/routing.h"
 #include "command/pool/pool_writes.h"
@@ -116,7 +116,7 @@ bool ScriptRun::StaysInTrial(const Command& command) const {
   }
   const Services& services = context_->services;
   if (context_->is_in_slot)
-    return !keys_.empty() && services.cluster->StaysInSlot(session_->db, command, argv_);
+    return !keys_.empty() && services.cluster_router->StaysInSlot(session_->db, command, argv_);
   if (IsObserved(services, *session_, command, argv_)) return false;
   // The first declared key has brought the script here.
   const uint32_t position = command.has_one_key ? FirstKeyPosition(command, argv_.size()) : 0;
@@ -166,7 +166,7 @@ std::string_view ScriptRun::RefusalOf(const Command& command) {
   if ((identity_.flags & kScriptOnlyDeclaredKeys) != 0 && !KeysAreDeclared(command)) {
     return "ERR A script with the flag only-declared-keys can touch nothing but its KEYS";
   }
-  ClusterInterface* const cluster = context_->services.cluster;
+  ClusterRouter* const cluster = context_->services.cluster_router;
   return cluster == nullptr || remote_ != nullptr || context_->is_in_slot
              ? std::string_view()
              : cluster->RefusalInScript(session_->db, command, argv_);

@@ -92,7 +92,7 @@ bool NodeForwarder::Leads(const NodeLink& link, int slot) const {
 
 bool NodeForwarder::IsInVain(const Call& call) const {
   return !call.goes_to_nearest && !call.goes_to_any_owner && !call.place.in_doubt &&
-         parts_.groups->transactions().IsDown(call.hash_slot);
+         parts_.groups->calls().IsDown(call.hash_slot);
 }
 
 bool NodeForwarder::MustAwait(const Connection& connection, NodeLink::Use use) const {
@@ -467,7 +467,7 @@ void NodeForwarder::Park(Call call, Buffer command) {
   if (HasLostClient(call)) return Disconnect(call);
   const int64_t now_ns = NowNs();
   if (call.give_up_ns == 0)
-    call.give_up_ns = now_ns + parts_.groups->transactions().failover_wait_us() * kNsPerUs;
+    call.give_up_ns = now_ns + parts_.groups->calls().failover_wait_us() * kNsPerUs;
   if (now_ns >= call.give_up_ns || IsInVain(call)) return GiveUp(call);
   ++call.client->forwarded.parked;
   parked_.push_back({.call = call, .command = std::move(command)});

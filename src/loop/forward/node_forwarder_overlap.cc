@@ -57,7 +57,7 @@ bool NodeForwarder::Overlaps(Connection& connection, const Command& command, Arg
   all->keys.insert(hashes.begin(), hashes.end());
   Session& session = connection.session();
   const uint32_t slot = session.replies.OpenSlot(parts_.remote->spare_slots());
-  const uint64_t number = parts_.groups->transactions().coordinator().BeginAside(
+  const uint64_t number = parts_.groups->calls().coordinator().BeginAside(
       session, command, argv,
       [this, &connection, slot](std::string_view reply) { EndOverlap(connection, slot, reply); });
   all->writes.push_back({number, slot});
@@ -78,7 +78,7 @@ void NodeForwarder::EndOverlap(Connection& connection, uint32_t slot, std::strin
 void NodeForwarder::AbandonOverlapping(Connection& connection) {
   while (const OverlappingWrites* const all = connection.forwarded.overlapping.get()) {
     const OverlappingWrites::Write write = all->writes.back();
-    parts_.groups->transactions().coordinator().Forget(write.number);
+    parts_.groups->calls().coordinator().Forget(write.number);
     EndOverlap(connection, write.reply_slot, {});
   }
 }

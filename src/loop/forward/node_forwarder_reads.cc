@@ -11,8 +11,8 @@ std::optional<Route> NodeForwarder::RouteUnderLease(Connection& connection, cons
                                                     Argv argv, int slot) {
   if (!command.Has(kReadonly)) return std::nullopt;
   Session& session = connection.session();
-  cluster::LocalReads& reads = parts_.groups->transactions().local_reads();
-  cluster::LeasedReplies& hot_keys = parts_.groups->transactions().leased_replies();
+  cluster::LocalReads& reads = parts_.groups->calls().local_reads();
+  cluster::LeasedReplies& hot_keys = parts_.groups->calls().leased_replies();
   const bool is_covered = reads.Covers(session, command);
   const bool may_be_hot = command.reads_one_key && slot != kNoSlot;
   if (is_covered) reads.NoteDemand(command.has_one_key ? 1 : argv.size() - 1);
@@ -32,7 +32,7 @@ std::optional<Route> NodeForwarder::RouteUnderLease(Connection& connection, cons
 
 std::optional<Route> NodeForwarder::RouteQueueUnderLease(Session& session, const Command& exec,
                                                          Argv argv) const {
-  cluster::LocalReads& reads = parts_.groups->transactions().local_reads();
+  cluster::LocalReads& reads = parts_.groups->calls().local_reads();
   if (!reads.CoversQueue(session)) return std::nullopt;
   reads.NoteDemand(session.transaction->size());
   if (Router* const router = parts_.shard->services().router) {
@@ -53,8 +53,8 @@ bool NodeForwarder::SendsToCopy(Connection& connection, const Command& command, 
     return false;
   const KeyRef key = services.keyspace->Ref(argv[FirstKeyPosition(command, argv.size())]);
   const size_t shard = services.process->dataset->Owner(key.partition).shard_index();
-  if (shard == parts_.shard->index() || !parts_.groups->transactions().local_reads().IsLeased(
-                                            key.partition, parts_.groups->transactions().now()))
+  if (shard == parts_.shard->index() ||
+      !parts_.groups->calls().local_reads().IsLeased(key.partition, parts_.groups->calls().now()))
     return false;
   if (!parts_.remote->Send(connection, shard, command, argv, key, nullptr, /*is_leased_read=*/true))
     return false;

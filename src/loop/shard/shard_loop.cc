@@ -235,7 +235,7 @@ void ShardLoop::BeginTurn() {
 
 void ShardLoop::EndTurn() {
   if (groups_ != nullptr) {
-    groups_->transactions().Work();
+    groups_->calls().Work();
     groups_->Drive();
     // What that commits is applied and answered at once: another turn would cost a system call.
     if (ready_.empty() && groups_->HasMessages() && groups_->BeginTurn()) {
@@ -267,7 +267,7 @@ void ShardLoop::EndTurn() {
   if (groups_ != nullptr) {
     groups_->HandOver();
     transaction_timer_.WatchBy(groups_->due().value(),
-                               [this] { return groups_->transactions().now().value(); });
+                               [this] { return groups_->calls().now().value(); });
   }
   if (forwarder_ != nullptr) forwarder_->Flush();
   if (pool_ == nullptr) return;

@@ -48,7 +48,7 @@ MonoUs Consensus::Turn() {
   if (context_.holds_shards) Drain();
   if (drivers_.StandIn(now) || IsDue(now) || context_.holds_shards) RunNode();
   available_.Turn();
-  txn_post_.Flush(now);
+  call_post_.Flush(now);
   drivers_.Release();
   PostNotes();
   context_.bus->Flush();
@@ -176,7 +176,7 @@ void Consensus::DriveShard(size_t index) {
 
 void Consensus::TakeForNode(ToConsensus& message, size_t shard) {
   if (message.kind == ToConsensus::Kind::kPublish) return ForwardPublished(message.payload);
-  if (message.kind == ToConsensus::Kind::kTxn) return txn_post_.Take(&message);
+  if (message.kind == ToConsensus::Kind::kCall) return call_post_.Take(&message);
   drivers_.HoldAll();
   if (message.kind == ToConsensus::Kind::kSaveBegan || message.kind == ToConsensus::Kind::kSaved) {
     mover_->sender().Take(message, context_.Mono());
@@ -381,7 +381,7 @@ void Consensus::OnPeerReset(NodeId peer) {
   drivers_.UpdatePeers();
   mover_->sender().PeerReset(peer);
   mover_->memory().NoteGone(peer, context_.Mono());
-  txn_post_.PeerReset(peer);
+  call_post_.PeerReset(peer);
   context_.node->PeerReset(peer, context_.Now());
 }
 

@@ -19,6 +19,7 @@
 #include "node/admin/advice.h"
 #include "node/admin/health_text.h"
 #include "node/driver/available_driver.h"
+#include "node/driver/call_post.h"
 #include "node/driver/clock_keeper.h"
 #include "node/driver/cluster_gate.h"
 #include "node/driver/copy_checks.h"
@@ -33,7 +34,6 @@
 #include "node/driver/partition_mover.h"
 #include "node/driver/remote_flushes.h"
 #include "node/driver/shared_seed.h"
-#include "node/driver/txn_post.h"
 #include "node/replicas/shard_drivers.h"
 
 namespace torc::cluster {
@@ -145,7 +145,7 @@ class Consensus final : private BusHandler {
   SharedSeed seed_{&context_};
   MetadataSync metadata_{&context_};
   AvailableDriver available_{&context_};
-  TxnPost txn_post_{&context_};
+  CallPost call_post_{&context_};
   LoadDriver load_{&context_};
   ClusterGate gate_;
   FrameIdentity identity_;

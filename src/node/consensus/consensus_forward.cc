@@ -47,7 +47,7 @@ void Consensus::OnForwarded(NodeId from, std::string_view payload) {
 }
 
 bool Consensus::PassToShards(NodeId from, std::string_view payload) {
-  if (txn_post_.Receive(from, payload)) return true;
+  if (call_post_.Receive(from, payload)) return true;
   if (const auto keys = DecodeAvailable(payload)) {
     context_.available->Receive(from, *keys);
     return true;

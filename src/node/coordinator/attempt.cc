@@ -55,7 +55,7 @@ Attempt::Attempt(Parts parts)
 
 uint64_t Attempt::Add(PartitionId partition, Step step, LockRequest locks, std::string* answer) {
   Party& party = parties_[partition];
-  TORC_CHECK(party.then != TxnMessage::Then::kPrepare, "no step follows the last");
+  TORC_CHECK(party.then != CallMessage::Then::kPrepare, "no step follows the last");
   if (party.next.steps.empty()) unsent_.push_back(partition);
   parts_.known->Add(partition, locks);
   for (auto& lock : locks.keys) {
@@ -88,7 +88,7 @@ void Attempt::AddYield() {
                                                .step = {},
                                                .sent_at = parts_.link->now()});
   parts_.link->Send(
-      self, {.kind = TxnMessage::Kind::kNodeAnswer, .id = parts_.id, .serial = last_serial_});
+      self, {.kind = CallMessage::Kind::kNodeAnswer, .id = parts_.id, .serial = last_serial_});
 }
 
 void Attempt::AddForOwner(int slot, Step step, std::string* answer) {
@@ -109,8 +109,8 @@ void Attempt::CallNode(NodeCall call) {
   }
   const ShardState& state = parts_.link->state();
   const ShardAddress to{call.node, static_cast<uint32_t>(state.parts.shard->index())};
-  TxnMessage message{
-      .kind = TxnMessage::Kind::kNodeCall, .id = parts_.id, .serial = ++last_serial_};
+  CallMessage message{
+      .kind = CallMessage::Kind::kNodeCall, .id = parts_.id, .serial = ++last_serial_};
   if (call.step.op == Step::Op::kAvailable && call.node.value() != state.cluster_map.own_id) {
     message.steps.emplace_back(call.step).set_stall(parts_.link->LastStallOf(call.node));
   } else {
@@ -125,13 +125,13 @@ void Attempt::Void(PartitionId partition, uint64_t number) {
   parties_.at(partition).next.voided.push_back(number);
 }
 
-bool Attempt::Request(PartitionId partition, Party* party, TxnMessage::Kind kind) {
+bool Attempt::Request(PartitionId partition, Party* party, CallMessage::Kind kind) {
   const std::optional<ShardAddress> leader = parts_.link->LeaderOf(partition);
   if (!leader.has_value()) {
     Fail(State::kNoLeader);
     return false;
   }
-  TxnMessage message = std::exchange(party->next, {});
+  CallMessage message = std::exchange(party->next, {});
   message.kind = kind;
   message.id = parts_.id;
   message.partition = partition;
@@ -152,13 +152,13 @@ bool Attempt::RequestSteps(PartitionId partition, bool may_wait) {
   // Commit asks every partition, but for a single one that was only read.
   const bool is_asked_again = parties_.size() > 1 || party.may_write;
   if (!parts_.holds_locks) {
-    party.then = TxnMessage::Then::kRelease;
-  } else if (party.then != TxnMessage::Then::kPrepare) {
-    party.then = is_asked_again ? TxnMessage::Then::kAnswer : TxnMessage::Then::kConfirm;
+    party.then = CallMessage::Then::kRelease;
+  } else if (party.then != CallMessage::Then::kPrepare) {
+    party.then = is_asked_again ? CallMessage::Then::kAnswer : CallMessage::Then::kConfirm;
   }
   party.next.then = party.then;
   party.next.now = time_;
-  return Request(partition, &party, TxnMessage::Kind::kRun);
+  return Request(partition, &party, CallMessage::Kind::kRun);
 }
 
 // One that may write, and is led here if any such is.
@@ -188,7 +188,7 @@ void Attempt::RequestSecondaries() {
     if (partition == first) continue;
     if (primary_.has_value()) {
       party.next.other = first;
-      party.then = TxnMessage::Then::kPrepare;
+      party.then = CallMessage::Then::kPrepare;
     }
     if (!RequestSteps(partition, false)) return;
   }
@@ -237,22 +237,22 @@ void Attempt::LockNext() {
   }
 }
 
-void Attempt::Receive(TxnMessage&& message) {
+void Attempt::Receive(CallMessage&& message) {
   if (state_ == State::kDeciding) return TakeDecision(message);
   if (state_ != State::kRunning) return;
-  if (message.kind == TxnMessage::Kind::kNodeAnswer) return TakeNodeAnswer(&message);
+  if (message.kind == CallMessage::Kind::kNodeAnswer) return TakeNodeAnswer(&message);
   const auto found = parties_.find(message.partition);
   if (found == parties_.end() || found->second.awaited == 0) return;
   found->second.heard_at = parts_.link->now();
-  if (message.kind == TxnMessage::Kind::kAnswer && message.serial == found->second.awaited) {
+  if (message.kind == CallMessage::Kind::kAnswer && message.serial == found->second.awaited) {
     TakeAnswer(&message, &found->second);
   }
 }
 
-void Attempt::TakeNodeAnswer(TxnMessage* message) {
+void Attempt::TakeNodeAnswer(CallMessage* message) {
   auto call = node_calls_.find(message->serial);
   if (call == node_calls_.end()) return;
-  if (message->verdict != TxnMessage::Verdict::kLost || message->answers.empty()) {
+  if (message->verdict != CallMessage::Verdict::kLost || message->answers.empty()) {
     if (!message->answers.empty()) *call->second.answer = std::move(message->answers[0]);
     node_calls_.erase(call);
     return EndRound();
@@ -267,8 +267,8 @@ void Attempt::TakeNodeAnswer(TxnMessage* message) {
   }
 }
 
-void Attempt::TakeAnswer(TxnMessage* message, Party* party) {
-  using Verdict = TxnMessage::Verdict;
+void Attempt::TakeAnswer(CallMessage* message, Party* party) {
+  using Verdict = CallMessage::Verdict;
   party->awaited = 0;
   --awaited_count_;
   if (message->verdict == Verdict::kConflict && phase_ == Phase::kLocking) {
@@ -295,11 +295,12 @@ void Attempt::TakeAnswer(TxnMessage* message, Party* party) {
   if (phase_ == Phase::kSteps) party->has_effects = message->has_effects;
   // An intent that only keeps read locks makes a secondary too.
   if (phase_ == Phase::kPreparing) party->has_effects |= message->has_effects;
-  const bool is_prepared = phase_ == Phase::kPreparing || party->then == TxnMessage::Then::kPrepare;
+  const bool is_prepared =
+      phase_ == Phase::kPreparing || party->then == CallMessage::Then::kPrepare;
   const bool has_let_go = is_prepared ? !party->has_effects : !parts_.holds_locks;
   if (has_let_go) party->is_held = false;
   // It has not logged its read locks, and another secondary may have got its locks only since.
-  if (has_let_go && party->then == TxnMessage::Then::kPrepare && parties_.size() > 2)
+  if (has_let_go && party->then == CallMessage::Then::kPrepare && parties_.size() > 2)
     return Fail(State::kConflict);
   EndRound();
 }
@@ -325,7 +326,7 @@ void Attempt::Commit() {
     if (party.has_effects && (!primary_.has_value() || is_near)) primary_ = partition;
   }
   const bool is_confirmed =
-      parties_.size() == 1 && parties_.begin()->second.then == TxnMessage::Then::kConfirm;
+      parties_.size() == 1 && parties_.begin()->second.then == CallMessage::Then::kConfirm;
   const bool needs_no_word = is_confirmed || !parts_.holds_locks ||
                              (!primary_.has_value() && IsPlanted(DriverBug::kReadsNotConfirmed));
   for (auto& [partition, party] : parties_) {
@@ -336,7 +337,7 @@ void Attempt::Commit() {
     }
     party.next.other = primary_.value_or(PartitionId());
     if (primary_.has_value()) party.next.parts.push_back({.partition = *primary_});
-    if (!Request(partition, &party, TxnMessage::Kind::kPrepare)) return;
+    if (!Request(partition, &party, CallMessage::Kind::kPrepare)) return;
   }
   if (awaited_count_ == 0) Decide();
 }
@@ -349,26 +350,27 @@ void Attempt::Decide() {
   const MonoUs now = parts_.link->now();
   if (std::exchange(state_, State::kDeciding) != State::kDeciding) decided_at_ = now;
   keep_at_ = now + kLockKeepUs;
-  TxnMessage decide{.kind = TxnMessage::Kind::kDecide,
-                    .id = parts_.id,
-                    .partition = *primary_,
-                    .copies = parts_.copies,
-                    .voided = parties_.at(*primary_).next.voided,
-                    .parts = prepared_};
+  CallMessage decide{.kind = CallMessage::Kind::kDecide,
+                     .id = parts_.id,
+                     .partition = *primary_,
+                     .copies = parts_.copies,
+                     .voided = parties_.at(*primary_).next.voided,
+                     .parts = prepared_};
   for (const auto& [partition, party] : parties_) {
     if (party.has_effects && partition != *primary_) decide.secondaries.push_back(partition);
   }
   parts_.link->SendToLeader(std::move(decide));
 }
 
-void Attempt::TakeDecision(const TxnMessage& message) {
-  if (message.kind != TxnMessage::Kind::kAnswer || message.serial != 0) return;
+void Attempt::TakeDecision(const CallMessage& message) {
+  if (message.kind != CallMessage::Kind::kAnswer || message.serial != 0) return;
   const MonoUs now = parts_.link->now();
-  if (message.verdict == TxnMessage::Verdict::kOk) {
+  if (message.verdict == CallMessage::Verdict::kOk) {
     state_ = State::kCommitted;
-    parts_.link->Send(message.from,
-                      {.kind = TxnMessage::Kind::kForget, .id = parts_.id, .partition = *primary_});
-  } else if (message.verdict != TxnMessage::Verdict::kLost) {
+    parts_.link->Send(
+        message.from,
+        {.kind = CallMessage::Kind::kForget, .id = parts_.id, .partition = *primary_});
+  } else if (message.verdict != CallMessage::Verdict::kLost) {
     if (IsPlanted(DriverBug::kDoubtTakenForAbort)) return Fail(State::kNoLeader);
     keep_at_ = std::min(keep_at_, now + kTxnRetryUs);
   } else if (now < decided_at_ + kDecisionTrustedUs) {
@@ -382,7 +384,7 @@ void Attempt::TakeDecision(const TxnMessage& message) {
 
 void Attempt::Release(PartitionId partition, Party* party) {
   if (!std::exchange(party->is_held, false)) return;
-  TxnMessage release{.kind = TxnMessage::Kind::kRelease, .id = parts_.id, .partition = partition};
+  CallMessage release{.kind = CallMessage::Kind::kRelease, .id = parts_.id, .partition = partition};
   parts_.link->SendToLeader(std::move(release));
 }
 
@@ -402,7 +404,7 @@ int64_t Attempt::WorkUs() const {
 }
 
 void Attempt::Keep(PartitionId partition) {
-  parts_.link->SendToLeader({.kind = TxnMessage::Kind::kKeep,
+  parts_.link->SendToLeader({.kind = CallMessage::Kind::kKeep,
                              .id = parts_.id,
                              .partition = partition,
                              .serial = static_cast<uint64_t>(WorkUs())});

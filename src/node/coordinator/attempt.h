@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "node/shard/txn_link.h"
+#include "node/calls/call_link.h"
 
 namespace torc::cluster {
 
@@ -51,7 +51,7 @@ class Attempt {
   // What ends the wait for a node's answer. Each includes those behind it.
   enum class Wait : uint8_t { kUntilSilent, kUntilSuspected, kUntilFailed };
   struct Parts {
-    TxnLink* link = nullptr;
+    CallLink* link = nullptr;
     TxnId id;
     KnownLocks* known = nullptr;
     bool locks_first = false;  // takes the known locks before it is idle
@@ -87,7 +87,7 @@ class Attempt {
 
   // Gives its locks back. Does nothing once it is deciding, or has ended.
   void Abort();
-  void Receive(TxnMessage&& message);
+  void Receive(CallMessage&& message);
   // Keeps locks alive, and notices what will not be answered.
   void Look();
   // Before work on much data, during which no kKeep leaves: asks for longer leases. True if it has, and
@@ -100,11 +100,11 @@ class Attempt {
     bool is_held = false;  // a request has been sent
     bool has_effects = false;
     bool may_write = false;
-    TxnMessage::Then then{};  // of its last steps
-    uint64_t awaited = 0;     // the serial of a request
-    NodeId leader;            // where that went
+    CallMessage::Then then{};  // of its last steps
+    uint64_t awaited = 0;      // the serial of a request
+    NodeId leader;             // where that went
     MonoUs heard_at;
-    TxnMessage next;
+    CallMessage next;
     std::vector<std::string*> answers;
   };
   struct NodeCall {
@@ -117,7 +117,7 @@ class Attempt {
   };
 
   // False if the attempt has failed.
-  bool Request(PartitionId partition, Party* party, TxnMessage::Kind kind);
+  bool Request(PartitionId partition, Party* party, CallMessage::Kind kind);
   bool RequestSteps(PartitionId partition, bool may_wait);
   // The partition to run first, so that the others can prepare along with their last steps.
   std::optional<PartitionId> ChooseEarlyPrimary() const;
@@ -125,11 +125,11 @@ class Attempt {
   void LockNext();
   NodeId OwnerOf(int slot) const;
   void CallNode(NodeCall call);
-  void TakeNodeAnswer(TxnMessage* message);
-  void TakeAnswer(TxnMessage* message, Party* party);
+  void TakeNodeAnswer(CallMessage* message);
+  void TakeAnswer(CallMessage* message, Party* party);
   void EndRound();
   void Decide();
-  void TakeDecision(const TxnMessage& message);
+  void TakeDecision(const CallMessage& message);
   void Release(PartitionId partition, Party* party);
   void Fail(State why);
   void Keep(PartitionId partition);

@@ -26,7 +26,7 @@ void ReplyAsKnown(CommandContext& context, ArgCursor /*args*/) {
 // One for each command that ends. Whatever is written in its time is the command's reply.
 class Conclusion {
  public:
-  Conclusion(TxnLink* link, Session* client, const TxnRequest& request, KeptReply* kept = nullptr)
+  Conclusion(CallLink* link, Session* client, const TxnRequest& request, KeptReply* kept = nullptr)
       : link_(link),
         shard_(link->state().parts.shard),
         client_(client),
@@ -97,7 +97,7 @@ class Conclusion {
   }
 
  private:
-  TxnLink* link_;
+  CallLink* link_;
   Shard* shard_;
   Session* client_;
   const TxnRequest* request_;
@@ -144,7 +144,7 @@ bool ConclusionNeedsAll(const Services& services, const TxnRequest& request) {
          });
 }
 
-void ConcludeWith(TxnLink* link, Session& client, const TxnRequest& request, TxnProgram* program,
+void ConcludeWith(CallLink* link, Session& client, const TxnRequest& request, TxnProgram* program,
                   KeptReply* kept) {
   Conclusion conclusion(link, &client, request, kept);
   conclusion.ForEachItem([&](size_t i) {
@@ -166,7 +166,7 @@ void ConcludeWith(TxnLink* link, Session& client, const TxnRequest& request, Txn
   });
 }
 
-void ConcludeAlone(TxnLink* link, const std::optional<std::string>& user_name,
+void ConcludeAlone(CallLink* link, const std::optional<std::string>& user_name,
                    const TxnRequest& request, TxnProgram* program) {
   Shard& shard = *link->state().parts.shard;
   Session proxy;
@@ -186,7 +186,7 @@ void ConcludeAlone(TxnLink* link, const std::optional<std::string>& user_name,
   link->EndRun();
 }
 
-void ConcludeReads(TxnLink* link, Session& client, const TxnRequest& request,
+void ConcludeReads(CallLink* link, Session& client, const TxnRequest& request,
                    const Words& replies) {
   Conclusion conclusion(link, &client, request);
   conclusion.ForEachItem([&](size_t i) {
@@ -194,13 +194,13 @@ void ConcludeReads(TxnLink* link, Session& client, const TxnRequest& request,
   });
 }
 
-void GiveKeptReply(TxnLink* link, Session& client, const KeptReply& kept) {
+void GiveKeptReply(CallLink* link, Session& client, const KeptReply& kept) {
   client.replies.bytes().Append(kept.bytes);
   client.replies.HoldNew(kept.awaited);
   link->state().parts.shard->outbox().NoteOutput(client);
 }
 
-void ConcludeWithout(TxnLink* link, Session& client, const TxnRequest& request,
+void ConcludeWithout(CallLink* link, Session& client, const TxnRequest& request,
                      std::string_view reply, KeptReply* kept) {
   Conclusion(link, &client, request, kept).RunItself(reply);
 }

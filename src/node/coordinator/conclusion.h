@@ -21,16 +21,17 @@ struct KeptReply {
 bool ConclusionNeedsAll(const Services& services, const TxnRequest& request);
 // The transaction has committed. Its indexes are dropped now, and an EXEC's commands run that concern
 // only the connection or change users, libraries or indexes.
-void ConcludeWith(TxnLink* link, Session& client, const TxnRequest& request, TxnProgram* program,
+void ConcludeWith(CallLink* link, Session& client, const TxnRequest& request, TxnProgram* program,
                   KeptReply* kept);
 // The same changes for a client that has gone meanwhile. `user_name`: nothing if it had all rights.
-void ConcludeAlone(TxnLink* link, const std::optional<std::string>& user_name,
+void ConcludeAlone(CallLink* link, const std::optional<std::string>& user_name,
                    const TxnRequest& request, TxnProgram* program);
 // A queue of reads has got these replies without a transaction.
-void ConcludeReads(TxnLink* link, Session& client, const TxnRequest& request, const Words& replies);
-void GiveKeptReply(TxnLink* link, Session& client, const KeptReply& kept);
+void ConcludeReads(CallLink* link, Session& client, const TxnRequest& request,
+                   const Words& replies);
+void GiveKeptReply(CallLink* link, Session& client, const KeptReply& kept);
 // It has had no effect: `reply` is an error or nil.
-void ConcludeWithout(TxnLink* link, Session& client, const TxnRequest& request,
+void ConcludeWithout(CallLink* link, Session& client, const TxnRequest& request,
                      std::string_view reply, KeptReply* kept);
 
 }  // namespace torc::cluster

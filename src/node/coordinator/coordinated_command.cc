@@ -63,8 +63,8 @@ CoordinatedCommand::CoordinatedCommand(const CoordinatorParts* parts, uint64_t n
     FollowDeletion();
     return;
   }
-  if (OneRoundRead::Covers(parts->link->state(), *client, *item.command)) {
-    read_.emplace(parts->link, TxnId{parts->origin, number}, *client, &item.args);
+  if (OneRoundRead::Covers(*parts->reads, *client, *item.command)) {
+    read_.emplace(parts->reads, TxnId{parts->origin, number}, *client, &item.args);
     return;
   }
   const std::vector<std::string_view> argv = ViewsOf(item.args);
@@ -79,14 +79,14 @@ CoordinatedCommand::CoordinatedCommand(const CoordinatorParts* parts, uint64_t n
 }
 
 void CoordinatedCommand::BeginQueueRead() {
-  if (request_.is_too_large || !OneRoundRead::CoversQueue(parts_->link->state(), *client_)) return;
+  if (request_.is_too_large || !OneRoundRead::CoversQueue(*parts_->reads, *client_)) return;
   std::vector<OneRoundRead::Queued> queue;
   queue.reserve(request_.items.size());
   for (const TxnRequest::Item& item : request_.items) {
     if (!item.refusal.empty()) return;
     queue.push_back({item.command, &item.args});
   }
-  read_.emplace(parts_->link, TxnId{parts_->origin, number_}, *client_, std::move(queue));
+  read_.emplace(parts_->reads, TxnId{parts_->origin, number_}, *client_, std::move(queue));
 }
 
 void CoordinatedCommand::Abandon() {
@@ -105,21 +105,22 @@ void CoordinatedCommand::Abandon() {
 void CoordinatedCommand::EndWait() {
   ShardState& state = parts_->link->state();
   if (has_metadata_lock_) state.metadata_hold.Unpin();
-  if (request_.has_waited) --state.blocked_standalone_count;
+  if (request_.has_waited) --state.parts.shared_state->blocked_standalone_clients;
   std::set<PartitionId> partitions;
   for (size_t i = 0; i < request_.awaited.size(); i += 2) {
     partitions.insert(state.parts.shard->keyspace().Ref(request_.awaited[i]).partition);
   }
   for (const PartitionId partition : partitions) {
-    parts_->link->SendToLeader(
-        {.kind = TxnMessage::Kind::kDrop, .id = {parts_->origin, number_}, .partition = partition});
+    parts_->link->SendToLeader({.kind = CallMessage::Kind::kDrop,
+                                .id = {parts_->origin, number_},
+                                .partition = partition});
   }
 }
 
-void CoordinatedCommand::Receive(TxnMessage&& message) {
-  if (message.kind == TxnMessage::Kind::kWake) {
+void CoordinatedCommand::Receive(CallMessage&& message) {
+  if (message.kind == CallMessage::Kind::kWake) {
     is_woken_ = true;
-  } else if (message.kind == TxnMessage::Kind::kReadAnswer) {
+  } else if (message.kind == CallMessage::Kind::kReadAnswer) {
     if (read_.has_value()) read_->Receive(std::move(message));
   } else if (attempt_ != nullptr && attempt_->id() == message.id) {
     attempt_->Receive(std::move(message));
@@ -360,7 +361,8 @@ void CoordinatedCommand::FollowDeletion() {
 }
 
 void CoordinatedCommand::BeginWait(MonoUs now) {
-  if (!std::exchange(request_.has_waited, true)) ++parts_->link->state().blocked_standalone_count;
+  if (!std::exchange(request_.has_waited, true))
+    ++parts_->link->state().parts.shared_state->blocked_standalone_clients;
   client_->cluster->is_blocked = true;
   EndPostponing();
   due_ = std::min(now + kWaitPollUs, wait_until_);

@@ -21,7 +21,7 @@ namespace torc::cluster {
 
 // What the commands of one shard share. All of it outlives them.
 struct CoordinatorParts {
-  TxnLink* link = nullptr;
+  CallLink* link = nullptr;
   Scratch* scratch = nullptr;
   const CommandTable* table = nullptr;
   ScriptCommons* scripts = nullptr;
@@ -29,6 +29,7 @@ struct CoordinatorParts {
   uint64_t origin = 0;
   WriteQueues* queues = nullptr;
   std::set<uint64_t>* ready = nullptr;  // the numbers of the commands that are to advance
+  LocalReads* reads = nullptr;
 };
 
 class CoordinatedCommand final : private QueuedWrite {
@@ -39,7 +40,7 @@ class CoordinatedCommand final : private QueuedWrite {
   CoordinatedCommand(const CoordinatedCommand&) = delete;
   CoordinatedCommand& operator=(const CoordinatedCommand&) = delete;
 
-  void Receive(TxnMessage&& message);
+  void Receive(CallMessage&& message);
   // The client has gone. What is being decided goes on; anything else is given up.
   void Abandon();
   // CLIENT UNBLOCK: the wait ends with this error, or as by its timeout if that is empty.

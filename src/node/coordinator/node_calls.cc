@@ -9,7 +9,6 @@
 #include "command/index_control.h"
 #include "command/observers/process_totals.h"
 #include "node/coordinator/plan.h"
-#include "node/shard/remote_listeners.h"
 #include "node/txn/search_answers.h"
 #include "node/wire/txn_times.h"
 
@@ -90,10 +89,10 @@ NodeFigures FiguresOf(const ShardState& state) {
   if (const ServerControl* const server = state.parts.shard->services().process->server) {
     figures.blocked_clients = server->BlockedClientCount();
   }
+  figures.blocked_clients += state.parts.shared_state->blocked_standalone_clients;
   for (const ShardState* shard : state.shards) {
     figures.partitions_led += static_cast<uint64_t>(std::ranges::count_if(
         shard->groups, [](const LocalGroup& group) { return group.leading.load(); }));
-    figures.blocked_clients += shard->blocked_standalone_count;
     Keyspace& keyspace = shard->parts.shard->keyspace();
     for (const DbIndex db : keyspace.NonEmptyDatabases()) {
       const int64_t ttl_ms = keyspace.sampler().AverageTtlMs(db, state.parts.shard->now());
@@ -145,59 +144,70 @@ std::string AnswerToNodeStep(ShardState& state, const Step& step) {
 }
 
 // Whether the step was sent before this node's last stall. If its sender still waits, it sends it again.
-bool RefusesAsStale(TxnLink* link, const TxnMessage& call) {
+bool RefusesAsStale(CallLink* link, const CallMessage& call) {
   const Step& step = call.steps[0];
   if (step.op != Step::Op::kAvailable || step.stall() == 0) return false;
   const uint64_t stall = link->state().parts.shared_state->stalls.NameOfLast(link->now());
   if (step.stall() == stall) return false;
-  link->Send(call.from, {.kind = TxnMessage::Kind::kNodeAnswer,
+  link->Send(call.from, {.kind = CallMessage::Kind::kNodeAnswer,
                          .id = call.id,
                          .serial = call.serial,
-                         .verdict = TxnMessage::Verdict::kLost,
+                         .verdict = CallMessage::Verdict::kLost,
                          .answers = {std::to_string(stall)}});
   return true;
 }
 
-}  // namespace
-
-bool NodeCallNeedsAll(const TxnMessage& message) {
-  return message.kind > TxnMessage::Kind::kEvents ||
-         std::ranges::any_of(message.steps, [](const Step& step) {
-           return step.op != Step::Op::kPublish && step.op != Step::Op::kCountReceivers;
-         });
+bool NodeCallNeedsAll(const CallMessage& call) {
+  return std::ranges::any_of(call.steps, [](const Step& step) {
+    return step.op != Step::Op::kPublish && step.op != Step::Op::kCountReceivers;
+  });
 }
 
-bool NodeCallAwaitsIntents(const TxnLink& link, const TxnMessage& message, MonoUs arrived) {
-  if (message.steps.empty() || message.steps[0].op != Step::Op::kFigures) return false;
+// Whether the call counts keys and has to wait. It would miss a transaction whose client has its reply,
+// but whose intents are not applied yet.
+bool NodeCallAwaitsIntents(const CallLink& link, const CallMessage& call, MonoUs arrived) {
+  if (call.steps.empty() || call.steps[0].op != Step::Op::kFigures) return false;
   const MonoUs first = link.now() - kIntentAwaitedUs;
   return std::ranges::any_of(link.state().shards, [=](const ShardState* shard) {
     return shard->locks.HasPrepared(first, arrived);
   });
 }
 
-void ServeNodeCall(TxnLink* link, const TxnMessage& message) {
-  const Services& services = link->state().parts.shard->services();
-  for (size_t i = 0; message.kind == TxnMessage::Kind::kEvents && i + 1 < message.answers.size();
-       i += 2) {
-    PublishToAll(services, ChannelKind::kChannel, message.answers[i], message.answers[i + 1],
-                 Audience::kStandalone);
-  }
-  if (message.kind > TxnMessage::Kind::kEvents) link->state().listeners->Receive(message);
-  if (message.steps.empty() || RefusesAsStale(link, message)) return;
-  if (message.steps[0].op == Step::Op::kListen)
-    link->state().listeners->Listen(message.from.node, message.steps[0]);
+}  // namespace
+
+NodeCalls::NodeCalls(CallLink* link, RemoteListeners* listeners)
+    : link_(link), listeners_(listeners) {
+  link->Serve({CallMessage::Kind::kNodeCall}, {.needs_all_shards = NodeCallNeedsAll},
+              [this](CallMessage&& call) { ServeOrDefer(std::move(call), link_->now()); });
+}
+
+void NodeCalls::ServeOrDefer(CallMessage&& call, MonoUs arrived) {
+  if (!NodeCallAwaitsIntents(*link_, call, arrived)) return Serve(call);
+  deferred_.emplace_back(std::move(call), arrived);
+  due_ = link_->now() + kIntentLookUs;
+}
+
+void NodeCalls::ServeDeferred() {
+  if (deferred_.empty() || !link_->state().parts.shard->exclusive()) return;
+  due_ = MonoUs(INT64_MAX);
+  for (auto& [call, arrived] : std::exchange(deferred_, {})) ServeOrDefer(std::move(call), arrived);
+}
+
+void NodeCalls::Serve(const CallMessage& call) {
+  if (call.steps.empty() || RefusesAsStale(link_, call)) return;
+  if (call.steps[0].op == Step::Op::kListen) listeners_->Listen(call.from.node, call.steps[0]);
   // Rows that nobody waits for would be lost to their cursor.
-  if (message.serial == 0 && message.steps[0].op == Step::Op::kSearch) return;
-  std::string answer = AnswerToNodeStep(link->state(), message.steps[0]);
-  if (message.serial == 0) return;
+  if (call.serial == 0 && call.steps[0].op == Step::Op::kSearch) return;
+  std::string answer = AnswerToNodeStep(link_->state(), call.steps[0]);
+  if (call.serial == 0) return;
   if (answer.size() > kTxnBytesMax) answer = "-ERR the reply of another node is too large\r\n";
-  link->SendWhenKept(message.from,
-                     {.kind = TxnMessage::Kind::kNodeAnswer,
-                      .id = message.id,
-                      .serial = message.serial,
-                      .answers = {std::move(answer)}},
-                     message.steps[0].op == Step::Op::kSearch ? TxnLink::IfLost::kEmptied
-                                                              : TxnLink::IfLost::kDropped);
+  link_->SendWhenKept(call.from,
+                      {.kind = CallMessage::Kind::kNodeAnswer,
+                       .id = call.id,
+                       .serial = call.serial,
+                       .answers = {std::move(answer)}},
+                      call.steps[0].op == Step::Op::kSearch ? CallLink::IfLost::kEmptied
+                                                            : CallLink::IfLost::kDropped);
 }
 
 }  // namespace torc::cluster

@@ -9,7 +9,7 @@
 #include "base/text.h"
 #include "command/index_control.h"
 #include "node/coordinator/plan.h"
-#include "node/shard/remote_listeners.h"
+#include "node/listeners/remote_listeners.h"
 
 namespace torc::cluster {
 namespace {

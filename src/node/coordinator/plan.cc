@@ -113,8 +113,8 @@ void Stage::OnNodes(Nodes nodes, Step::Op op, Words args) {
         node.version < kFeatureTransactions.since)
       continue;
     if (node.suspect && wait != kUntilFailed) {
-      TxnMessage unawaited{.kind = TxnMessage::Kind::kNodeCall, .steps = {step}};
-      PostTxnMessage(parts_.state, {NodeId(node.id), 0}, std::move(unawaited));
+      CallMessage unawaited{.kind = CallMessage::Kind::kNodeCall, .steps = {step}};
+      PostCall(parts_.state, {NodeId(node.id), 0}, std::move(unawaited));
       continue;
     }
     added_.push_back({.step = step, .node = NodeId(node.id), .wait = wait});

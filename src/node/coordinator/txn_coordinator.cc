@@ -38,12 +38,16 @@ bool ChangesLibraries(const Services& services, const Command& command, Argv arg
 
 }  // namespace
 
-TxnCoordinator::TxnCoordinator(TxnLink* link, Scratch* scratch)
+TxnCoordinator::TxnCoordinator(CallLink* link, Scratch* scratch, LocalReads* reads)
     : state_(&link->state()),
       table_(*state_->parts.commands),
       rng_(OriginOf(state_->parts)),
       queues_(link, OriginOf(state_->parts), &last_number_),
-      parts_{link, scratch, &table_, &scripts_, &rng_, OriginOf(state_->parts), &queues_, &ready_} {
+      parts_{link,     scratch, &table_, &scripts_, &rng_, OriginOf(state_->parts),
+             &queues_, &ready_, reads} {
+  using enum CallMessage::Kind;
+  link->Serve({kAnswer, kNodeAnswer, kWaiting, kWake, kReadAnswer}, {},
+              [this](CallMessage&& message) { Receive(std::move(message)); });
 }
 
 // --- Which way a command goes
@@ -292,24 +296,24 @@ void TxnCoordinator::Unblock(const Session& client, std::string_view error) {
   if (found == commands_.end()) return;
   found->second.command->Unblock(error);
   // The shard may be borrowed, and about to sleep.
-  PostTxnMessage(
+  PostCall(
       state_,
       {NodeId(state_->cluster_map.own_id), static_cast<uint32_t>(state_->parts.shard->index())},
-      {.kind = TxnMessage::Kind::kWaiting, .id = {parts_.origin, found->first}});
+      {.kind = CallMessage::Kind::kWaiting, .id = {parts_.origin, found->first}});
 }
 
 // --- It goes on
 
-void TxnCoordinator::Receive(TxnMessage&& message) {
+void TxnCoordinator::Receive(CallMessage&& message) {
   const uint64_t number = message.id.number & ~(kAttemptNumbers - 1);
   if (message.id.origin == parts_.origin && queues_.Receive(number, &message)) return;
   const auto found = commands_.find(number);
   if (message.id.origin != parts_.origin || found == commands_.end()) {
-    if (message.kind != TxnMessage::Kind::kWake) return;
+    if (message.kind != CallMessage::Kind::kWake) return;
     // Its kDrop may have gone to the last leader, and later waiters would leave it its turn.
     return parts_.link->Send(
         message.from,
-        {.kind = TxnMessage::Kind::kDrop, .id = message.id, .partition = message.partition});
+        {.kind = CallMessage::Kind::kDrop, .id = message.id, .partition = message.partition});
   }
   found->second.command->Receive(std::move(message));
   ready_.insert(found->first);
@@ -363,7 +367,7 @@ void TxnCoordinator::LookAtWatches(MonoUs now) {
     }
     for (const PartitionId partition : partitions) {
       parts_.link->SendToLeader(
-          {.kind = is_over ? TxnMessage::Kind::kDrop : TxnMessage::Kind::kRefresh,
+          {.kind = is_over ? CallMessage::Kind::kDrop : CallMessage::Kind::kRefresh,
            .id = {parts_.origin, watches.keys->number},
            .partition = partition});
     }

@@ -19,8 +19,8 @@ namespace torc::cluster {
 
 class TxnCoordinator {
  public:
-  // Both must outlive it.
-  TxnCoordinator(TxnLink* link, Scratch* scratch);
+  // All three must outlive it.
+  TxnCoordinator(CallLink* link, Scratch* scratch, LocalReads* reads);
 
   // The route of a call of a standalone client; nothing if it is that of any client's.
   std::optional<Route> RouteOf(const Session& client, const Command& command, Argv argv);
@@ -41,7 +41,6 @@ class TxnCoordinator {
   void Forget(uint64_t number);
   void Unblock(const Session& client, std::string_view error);
 
-  void Receive(TxnMessage&& message);
   // Advances the commands that have news or are due, as far as the shards at hand allow.
   void Advance();
   bool is_idle() const { return commands_.empty() && watches_.empty(); }
@@ -59,6 +58,7 @@ class TxnCoordinator {
     MonoUs refresh_at;
   };
 
+  void Receive(CallMessage&& message);
   bool IsObservedHere(const Session& client) const;
   bool MayTryInSlot(const Session& client, const Command& command, Argv argv) const;
   std::optional<Route> RouteOfQueue(const Session& client) const;

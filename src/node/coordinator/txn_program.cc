@@ -159,7 +159,7 @@ void TxnProgram::Publish() {
     for (const ClusterNodeView& node : state.cluster_map.nodes) {
       if (node.failed || (node.myself && !with_own)) continue;
       parts_.link->Send({NodeId(node.id), shard},
-                        {.kind = TxnMessage::Kind::kNodeCall, .steps = {step}});
+                        {.kind = CallMessage::Kind::kNodeCall, .steps = {step}});
     }
   };
   for (size_t i = 0; i < calls_.size(); ++i) {

@@ -43,7 +43,7 @@ class TxnProgram {
  public:
   struct Parts {
     Stage::Parts stage;
-    TxnLink* link = nullptr;
+    CallLink* link = nullptr;
     const CommandTable* table = nullptr;
     ScriptCommons* scripts = nullptr;
     TxnRequest* request = nullptr;

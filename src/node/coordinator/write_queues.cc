@@ -17,7 +17,7 @@ constexpr size_t kWriteQueuesMax = 64;
 
 // --- One queue
 
-void WriteQueue::Receive(TxnMessage&& message) {
+void WriteQueue::Receive(CallMessage&& message) {
   if (attempt_ != nullptr && attempt_->id() == message.id) attempt_->Receive(std::move(message));
 }
 
@@ -201,7 +201,7 @@ bool WriteQueues::Admit(QueuedWrite* write, IfNone if_none) {
   return true;
 }
 
-bool WriteQueues::Receive(uint64_t number, TxnMessage* message) {
+bool WriteQueues::Receive(uint64_t number, CallMessage* message) {
   const auto found = queues_.find(number);
   if (found == queues_.end()) return false;
   found->second.queue.Receive(std::move(*message));

@@ -50,12 +50,13 @@ class QueuedWrite {
 class WriteQueue {
  public:
   // Its attempts are numbered after `id`. The link must outlive it.
-  WriteQueue(TxnLink* link, TxnId id, WriteCopies copies) : link_(link), id_(id), copies_(copies) {}
+  WriteQueue(CallLink* link, TxnId id, WriteCopies copies)
+      : link_(link), id_(id), copies_(copies) {}
 
   WriteCopies copies() const { return copies_; }
   const std::deque<QueuedWrite*>& writes() const { return writes_; }
   void Add(QueuedWrite* write) { writes_.push_back(write); }
-  void Receive(TxnMessage&& message);
+  void Receive(CallMessage&& message);
 
   enum class Next : uint8_t { kWait, kAllShards, kOver };
   // Does all that can be done now.
@@ -75,7 +76,7 @@ class WriteQueue {
   // Lets the writes go whose clients have left. No attempt may be under way.
   void DropAbandoned();
 
-  TxnLink* link_;
+  CallLink* link_;
   TxnId id_;
   WriteCopies copies_;
   std::deque<QueuedWrite*> writes_;  // in order of arrival; the batch comes first
@@ -94,7 +95,7 @@ class WriteQueue {
 class WriteQueues {
  public:
   // The link must outlive it. Queues take their numbers from `last_number`, as commands do.
-  WriteQueues(TxnLink* link, uint64_t origin, uint64_t* last_number)
+  WriteQueues(CallLink* link, uint64_t origin, uint64_t* last_number)
       : link_(link), origin_(origin), last_number_(last_number) {}
 
   bool empty() const { return queues_.empty(); }
@@ -102,7 +103,7 @@ class WriteQueues {
   // Puts the write into the queue for one of the keys that it changes. Returns whether it has.
   bool Admit(QueuedWrite* write, IfNone if_none);
   // False if the message is for no queue.
-  bool Receive(uint64_t number, TxnMessage* message);
+  bool Receive(uint64_t number, CallMessage* message);
   // Advances the queues that have news or are due, as far as the shards at hand allow.
   void Advance();
   bool has_work() const;
@@ -123,7 +124,7 @@ class WriteQueues {
   void Claim(const QueuedWrite& write, Entry* entry);
   void Unclaim(Entry* entry);
 
-  TxnLink* link_;
+  CallLink* link_;
   uint64_t origin_;
   uint64_t* last_number_;
   std::map<uint64_t, Entry> queues_;              // by number

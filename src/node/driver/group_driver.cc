@@ -42,7 +42,7 @@ void GroupDriver::Prefetch(GroupId group, Role role) const {
 
 bool GroupDriver::IsForGroup(const ToConsensus& message) {
   using enum ToConsensus::Kind;
-  return message.kind <= kStopped && message.kind != kPublish && message.kind != kTxn;
+  return message.kind <= kStopped && message.kind != kPublish && message.kind != kCall;
 }
 
 Replica* GroupDriver::Handle(ToConsensus& message, MonoUs now, Output* out) {

@@ -46,7 +46,7 @@ void IncomingMessages::Deal() {
   for (; message != left_.end() && bytes < kTurnBytesMax; ++message) {
     if (message->kind > Kind::kStopped && !waiting.empty()) break;
     const bool is_part = IsPart(*message);
-    const bool is_behind = message->kind != Kind::kPublish && message->kind != Kind::kTxn &&
+    const bool is_behind = message->kind != Kind::kPublish && message->kind != Kind::kCall &&
                            std::ranges::count(waiting, message->partition) > 0;
     const auto may_go = [&] { return !is_behind && (!is_part || part_bytes < kTurnPartBytesMax); };
     const auto deal = [&](ToConsensus dealt) {

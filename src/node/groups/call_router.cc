@@ -7,6 +7,7 @@
 #include "command/dispatch/dispatcher.h"
 #include "command/session/session.h"
 #include "command/session/transaction.h"
+#include "command/tier/readiness.h"
 #include "node/available/available_node.h"
 #include "node/coordinator/txn_coordinator.h"
 #include "node/driver_bug.h"
@@ -14,7 +15,6 @@
 #include "node/shard/client_state.h"
 #include "node/shard/copy_applier.h"
 #include "node/txn/receipts.h"
-#include "node/wire/messages.h"
 #include "resp/errors.h"
 #include "resp/resp_text.h"
 
@@ -40,28 +40,12 @@ bool MayGrow(const Session& session, const Command& command) {
 }  // namespace
 
 void RunAvailableForm(CommandContext& context, ArgCursor /*args*/) {
-  static_cast<CallRouter*>(context.services.cluster)->available().Run(context);
-}
-
-CallRouter::CallRouter(ShardState* state, ShardMetadata* metadata, TxnCoordinator* coordinator)
-    : state_(state), metadata_(metadata), coordinator_(coordinator) {
-  state_->coordinator = coordinator;
+  static_cast<CallRouter*>(context.services.cluster_router)->available().Run(context);
 }
 
 void CallRouter::Coordinate(Session& session, const Command& command, Argv argv) {
-  SessionOf(session).fetch = 0;
-  coordinator_->Begin(session, command, argv);
-}
-
-void CallRouter::Abandon(Session& session) {
-  coordinator_->Forget(session);
-}
-
-void CallRouter::Unblock(const Session& session, std::string_view error) {
-  for (const ShardState* shard : state_->shards) {
-    if (shard->parts.shard->services().outbox == session.outbox)
-      shard->coordinator->Unblock(session, error);
-  }
+  ClusterPartOf(session, state_->parts).fetch = 0;
+  calls_->coordinator().Begin(session, command, argv);
 }
 
 std::string CallRouter::Recall(const Session& link, const Stamp& stamp) {
@@ -71,12 +55,12 @@ std::string CallRouter::Recall(const Session& link, const Stamp& stamp) {
   if (!state_->Holds(partition) || !state_->GroupOf(partition).leading) {
     return std::string(stamp.is_repeat == 0 ? std::string_view() : kReplyLost);
   }
-  Receipts::Recalled recalled =
-      state_->Of(partition).receipts->Recall(partition, stamp, &state_->parts.shard->feed());
-  state_->Of(partition).stamped.Note(link);
+  Receipts::Recalled recalled = peers_.Of(partition).calls_->receipts().Recall(
+      partition, stamp, &state_->parts.shard->feed());
+  peers_.Of(partition).stamped_.Note(link);
   if (recalled.kind == Kind::kNew) return {};
   if (recalled.kind == Kind::kVoid) {
-    state_->refused.Note(link);
+    refused_.Note(link);
     return EncodedError(std::string(errors::kNotRun) + "its round is over");
   }
   if (recalled.reply.empty()) return std::string(kReplyLost);
@@ -87,53 +71,34 @@ std::string CallRouter::Recall(const Session& link, const Stamp& stamp) {
 void CallRouter::KeepReceipt(const Stamp& stamp, std::string_view reply, bool has_effects) {
   const PartitionId partition = state_->PartitionOfSlot(stamp.slot);
   if (!state_->Holds(partition) || !state_->GroupOf(partition).leading) return;
-  state_->Of(partition).receipts->Keep(partition, stamp, reply, has_effects,
-                                       &state_->parts.shard->feed());
-}
-
-void CallRouter::Announce(std::string_view channel, std::string_view message) {
-  if (std::ranges::any_of(state_->cluster_map.nodes, HearsEvents))
-    state_->events.Add(channel, message);
-}
-
-void CallRouter::Redirect(ClientId target, std::string_view keys) {
-  for (const ClusterNodeView& node : state_->cluster_map.nodes) {
-    if (!HearsEvents(node)) continue;
-    PostTxnMessage(state_, {NodeId(node.id), 0},
-                   {.kind = TxnMessage::Kind::kRedirected,
-                    .serial = target.value(),
-                    .answers = {std::string(keys)}});
-  }
-}
-
-ClusterSession& CallRouter::SessionOf(Session& session) {
-  return ClusterPartOf(session, state_->parts);
+  peers_.Of(partition).calls_->receipts().Keep(partition, stamp, reply, has_effects,
+                                               &state_->parts.shard->feed());
 }
 
 const Services* CallRouter::AdmitsRead(Session& session, const KeyRef& key,
                                        const Command* unobserved) {
   if (!state_->available.IsPlainlyStrong(session.db, key.text)) [[unlikely]]
-    return unobserved == nullptr ||
-                   (session.forward_round != 0 && state_->available_refused.Has(session))
+    return unobserved == nullptr || (session.forward_round != 0 && available_refused_.Has(session))
                ? nullptr
                : state_->available.AdmitsRead(session, *unobserved, key);
   const PartitionId partition = key.partition;
   const LocalGroup& group = state_->groups[partition.value()];
   const bool is_usual = group.leading && state_->paused.empty() &&
                         !state_->locks.MayBlockReads(partition) &&
-                        (group.tail.empty() || !state_->reads->MayCommitLate(partition)) &&
-                        (session.forward_round == 0 || !state_->refused.Has(session)) &&
+                        (group.tail.empty() || !calls_->local_reads().MayCommitLate(partition)) &&
+                        (session.forward_round == 0 || !refused_.Has(session)) &&
                         !session.forwards && !IsPlanted(DriverBug::kReadNotHeld);
   if (!is_usual) return nullptr;
   session.reads_copy = false;
   if (session.cluster != nullptr) session.cluster->waits_since_us.reset();
-  state_->slot = group.first_slot;
+  state_->running.slot = group.first_slot;
   state_->touched.Add(partition);
   return &state_->parts.shard->services();
 }
 
-const Services* CallRouter::ServicesOfCurrent() const {
-  return &state_->reads->services();
+ClusterRouter::Form CallRouter::FormOf(Route::Kind route, const Command& command) const {
+  if (route == Route::Kind::kCurrent) return {&command, &calls_->local_reads().services()};
+  return {state_->parts.available->FormOf(command).form.get()};
 }
 
 bool CallRouter::AdmitsLookup(PartitionId partition) {
@@ -144,7 +109,7 @@ bool CallRouter::AdmitsLookup(PartitionId partition) {
 
 Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, const KeyRef& hint) {
   Route route = Judge(session, command, argv, hint);
-  route.slot = state_->slot;
+  route.slot = state_->running.slot;
   return route;
 }
 
@@ -165,12 +130,12 @@ Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, c
 [[gnu::always_inline]] inline WriteCopies CallRouter::AwaitedBy(const Command& command,
                                                                 const KeyRef& hint,
                                                                 PartitionId partition) {
-  if (command.Has(kWrite)) return std::min(state_->write_copies, WriteCopies::kMost);
-  const bool is_early = command.reads_one_key && state_->reads->MayCommitLate(partition) &&
+  if (command.Has(kWrite)) return std::min(state_->running.write_copies, WriteCopies::kMost);
+  const bool is_early = command.reads_one_key && calls_->local_reads().MayCommitLate(partition) &&
                         command.is_plain && hint.text.data() != nullptr &&
                         state_->parts.options->reads_by_lease &&
                         !state_->GroupOf(partition).tail.MayHaveChanged(hint.text);
-  state_->has_early_read |= is_early;
+  if (is_early) state_->touched.set_has_early_read(true);
   return is_early ? WriteCopies::kOne : WriteCopies::kMost;
 }
 
@@ -186,10 +151,10 @@ Route CallRouter::JudgeAvailable(Session& session, const Command& command, Argv 
 
 Route CallRouter::JudgeAvailableRound(const Session& session, const Command& command, Route route) {
   if (session.forward_round == 0) return route;
-  if (state_->available_refused.Has(session)) return Route::RefusedForNow(kBehindRefused);
+  if (available_refused_.Has(session)) return Route::RefusedForNow(kBehindRefused);
   if (route.is_local() || route.kind == Route::Kind::kAvailable) {
-    const PartitionId partition = state_->PartitionOfSlot(state_->slot);
-    if (state_->Holds(partition) && state_->Of(partition).available_refused.Has(session)) {
+    const PartitionId partition = state_->PartitionOfSlot(state_->running.slot);
+    if (state_->Holds(partition) && peers_.Of(partition).available_refused_.Has(session)) {
       route = Route::RefusedForNow(kBehindRefused);
     } else if (command.Has(kWrite) &&
                stale_links_.Take(session.id, state_->parts.shared_state->stalls,
@@ -197,7 +162,7 @@ Route CallRouter::JudgeAvailableRound(const Session& session, const Command& com
       route = Route::RefusedForNow("TRYAGAIN the node has been out of touch");
     }
   }
-  if (route.asks_for_repeat()) state_->available_refused.Note(session);
+  if (route.asks_for_repeat()) available_refused_.Note(session);
   return route;
 }
 
@@ -215,20 +180,21 @@ Route CallRouter::JudgeAvailableRound(const Session& session, const Command& com
     if (!route.is_local()) return route;
   }
   if (session.standalone) [[unlikely]] {
-    state_->slot = kNoSlot;
-    if (const auto route = coordinator_->RouteOf(session, command, argv)) return *route;
+    state_->running.slot = kNoSlot;
+    if (const auto route = calls_->coordinator().RouteOf(session, command, argv)) return *route;
   } else if (state_->parts.crosses_slots) [[unlikely]] {
-    state_->slot = kNoSlot;
-    if (const auto route = coordinator_->RouteAcrossSlots(session, command, argv)) return *route;
+    state_->running.slot = kNoSlot;
+    if (const auto route = calls_->coordinator().RouteAcrossSlots(session, command, argv))
+      return *route;
   }
   int slot = kNoSlot;
   const bool runs_queue = command.Has(kRunsQueue) && session.transaction != nullptr;
   const bool fits = runs_queue ? SlotOfQueue(*session.transaction, &slot)
                                : SlotOfCall(command, argv, hint, &slot);
-  state_->slot = slot;
-  state_->write_copies = session.write_copies == WriteCopies::kConfigured
-                             ? *state_->parts.write_copies
-                             : session.write_copies;
+  state_->running.slot = slot;
+  state_->running.write_copies = session.write_copies == WriteCopies::kConfigured
+                                     ? *state_->parts.write_copies
+                                     : session.write_copies;
   if (!fits) return Route::Refused(errors::kCrossSlot);
   if (slot == kNoSlot) return JudgeWithoutSlot(session, command, argv, came_us);
   const PartitionId partition = state_->PartitionOfSlot(slot);
@@ -241,13 +207,14 @@ Route CallRouter::JudgeAvailableRound(const Session& session, const Command& com
     const Route route = JudgeElsewhere(session, command, came_us);
     return session.reads_copy ? route : Route::Parked(WaitCause::kLeader);
   }
-  if (session.visiting && state_->refused.Has(session)) [[unlikely]]
+  if (session.visiting && refused_.Has(session)) [[unlikely]]
     return SendBack();
   // A command from another shard was admitted by its client's shard.
   if (MayGrow(session, command) && !session.visiting && state_->GroupOf(partition).leading) {
     if (const auto refusal = JudgeGrowth(session, command, argv)) return *refusal;
   }
-  if (!command.Has(kReadonly)) NoteWrite(session, partition, state_->write_copies, state_->parts);
+  if (!command.Has(kReadonly))
+    NoteWrite(session, partition, state_->running.write_copies, state_->parts);
   if (state_->GroupOf(partition).leading) {
     if (runs_queue || (state_->Holds(partition) && state_->Of(partition).locks.Has(partition)) ||
         command.reach == Reach::kProcess) [[unlikely]] {
@@ -267,10 +234,11 @@ Route CallRouter::JudgeAvailableRound(const Session& session, const Command& com
 
 Route CallRouter::JudgeNotLed(Session& session, const Command& command, Argv argv,
                               std::optional<int64_t> came_us) {
-  const PartitionId partition = state_->PartitionOfSlot(state_->slot);
+  const PartitionId partition = state_->PartitionOfSlot(state_->running.slot);
   // For the shard's own clients the forwarder decides this, since it knows their earlier commands.
   if (session.visiting && session.visit_round == Session::kLeasedReadRound) {
-    return state_->reads->Covers(session, command) && state_->reads->Admit(session, command, argv)
+    return calls_->local_reads().Covers(session, command) &&
+                   calls_->local_reads().Admit(session, command, argv)
                ? Route{.kind = Route::Kind::kCurrent}
                : SendBack();
   }
@@ -287,14 +255,14 @@ Route CallRouter::JudgeNotLed(Session& session, const Command& command, Argv arg
 
 Route CallRouter::JudgeWithoutSlot(Session& session, const Command& command, Argv argv,
                                    std::optional<int64_t> came_us) {
-  if (const auto route = coordinator_->AwaitMetadataLock(session, command)) {
+  if (const auto route = calls_->coordinator().AwaitMetadataLock(session, command)) {
     if (came_us && route->kind == Route::Kind::kParked) session.cluster->waits_since_us = came_us;
     return *route;
   }
   const bool is_of_cluster =
       command.spec.group == torc::Group::kSearch || command.Is(Fanout::kDeleteMatches);
   if (is_of_cluster && session.transaction == nullptr) {
-    if (const auto route = coordinator_->RouteOf(session, command, argv)) return *route;
+    if (const auto route = calls_->coordinator().RouteOf(session, command, argv)) return *route;
   }
   const bool publishes = command.Has(kPubsub) && command.Has(kMayReplicate) && !session.visiting;
   if (publishes && state_->parts.shared_state->messages_out.is_full())
@@ -308,7 +276,7 @@ Route CallRouter::JudgeWithoutSlot(Session& session, const Command& command, Arg
                          command.spec.group == torc::Group::kScripting;
   if (!may_write) return {};
   if (const auto route = JudgeLocks(session, command, argv)) return *route;
-  NoteWrite(session, std::nullopt, state_->write_copies, state_->parts);
+  NoteWrite(session, std::nullopt, state_->running.write_copies, state_->parts);
   return {};
 }
 
@@ -326,7 +294,7 @@ ReadLevel CallRouter::ReadLevelOf(const Session& session) const {
 
 Route CallRouter::JudgeElsewhere(Session& session, const Command& command,
                                  std::optional<int64_t> came_us) {
-  const PartitionId partition = state_->PartitionOfSlot(state_->slot);
+  const PartitionId partition = state_->PartitionOfSlot(state_->running.slot);
   const ReadLevel level = ReadLevelOf(session);
   const bool takes_copy = level.copies != ReadCopies::kMost && MayReadCopy(command) &&
                           session.transaction == nullptr && !IsTriedInSlot(session, command);
@@ -374,11 +342,11 @@ std::string_view CallRouter::RefusalInScript(DbIndex db, const Command& command,
   if (state_->available.in_use() && !state_->available.AreAllStrong(db, command, argv)) {
     return "ERR Script attempted to access an available key (cluster-available-prefix)";
   }
-  if (!SlotOfCall(command, argv, {}, &state_->slot)) {
+  if (!SlotOfCall(command, argv, {}, &state_->running.slot)) {
     return "ERR Script attempted to access keys that do not hash to the same slot";
   }
-  if (state_->slot == kNoSlot) return {};
-  const PartitionId partition = state_->PartitionOfSlot(state_->slot);
+  if (state_->running.slot == kNoSlot) return {};
+  const PartitionId partition = state_->PartitionOfSlot(state_->running.slot);
   if (!state_->GroupOf(partition).leading) {
     return "ERR Script attempted to access a non local key in a cluster node";
   }
@@ -386,25 +354,23 @@ std::string_view CallRouter::RefusalInScript(DbIndex db, const Command& command,
   return {};
 }
 
-int CallRouter::ListAvailable(DbIndex db, int slot, size_t count_goal,
-                              std::vector<std::string>* keys) {
-  if (!state_->available.in_use()) return kSlotCount;
-  return state_->available.List(db, slot, count_goal, keys);
-}
-
-bool CallRouter::ReadCopy(Session& session, Argv argv) {
-  if (state_->slot == kNoSlot) return false;
-  const PartitionId partition = state_->PartitionOfSlot(state_->slot);
+Route CallRouter::ReadCopy(Session& session, const Command& command, Argv argv, Route route) {
+  const Services& services = state_->parts.shard->services();
+  if (services.keyspace->tier() != nullptr && !session.visiting &&
+      AwaitsNamedKeys(services, session, command, argv))
+    return Route::Parked(WaitCause::kTier);
+  if (state_->running.slot == kNoSlot) return route;
+  const PartitionId partition = state_->PartitionOfSlot(state_->running.slot);
   const bool is_there =
       state_->Of(partition).copy_reads.current_us(partition) != CopyReads::kNoCopy;
-  if (!is_there || state_->GroupOf(partition).leading) return false;
+  if (!is_there || state_->GroupOf(partition).leading) return route;
   Shard& copies = *state_->Of(partition).copy_shard;
   copies.BeginTurn();
   copies.keyspace().expiry().SuspendExpiry(true);  // hide expired keys; the leader deletes them
-  state_->Of(partition).applier->CatchUp(partition);
-  if (state_->parts.shared_state->copy_faults.Of(partition) != 0) return false;
+  peers_.Of(partition).applier_->CatchUp(partition);
+  if (state_->parts.shared_state->copy_faults.Of(partition) != 0) return route;
   copies.Execute(session, argv);
-  return true;
+  return {.kind = Route::Kind::kAnswered};
 }
 
 Route CallRouter::Elsewhere(PartitionId partition) const {
@@ -428,54 +394,12 @@ void CallRouter::HoldServed(Session& session) {
     return shard->parts.shard->services().outbox == session.outbox;
   };
   const auto home = std::find_if(state_->shards.begin(), state_->shards.end(), is_home);
-  const LocalGroup& group = state_->GroupOf(state_->last_changed);
+  const LocalGroup& group = state_->GroupOf(state_->running.last_changed);
   if (home == state_->shards.end() || !group.leading || group.proposed == group.committed) return;
   const uint64_t ticket = (*home)->waits.Open(1);
-  state_->AwaitGroup(state_->last_changed, WriteCopies::kMost,
+  state_->AwaitGroup(state_->running.last_changed, WriteCopies::kMost,
                      {(*home)->parts.shard->index(), ticket});
   session.replies.HoldNew(ticket | CommitWaits::kTicketBit);
-}
-
-void CallRouter::Publish(std::string_view channel, std::string_view message) {
-  state_->outgoing.push_back(
-      {.kind = ToConsensus::Kind::kPublish, .payload = EncodeMessage(channel, message)});
-  state_->parts.shared_state->messages_out.Add(state_->outgoing.back().payload.size());
-}
-
-void CallRouter::Ask(AdminRequest admin_request) {
-  ToConsensus message{.kind = ToConsensus::Kind::kAdminRequest};
-  message.admin_request = std::make_unique<AdminRequest>(std::move(admin_request));
-  state_->outgoing.push_back(std::move(message));
-}
-
-ClusterFigures CallRouter::figures() const {
-  const SharedNodeState& shared_state = *state_->parts.shared_state;
-  return {.messages_sent = shared_state.frames_sent,
-          .messages_received = shared_state.frames_received,
-          .bytes_sent = shared_state.bytes_sent,
-          .bytes_saved = shared_state.bytes_saved,
-          .partitions_moving = shared_state.partitions_moving,
-          .partitions_lacking_copies = shared_state.partitions_lacking,
-          .write_copies = *state_->parts.write_copies,
-          .commands_forwarded = shared_state.commands_forwarded,
-          .copy_leases = shared_state.copy_leases.held_count,
-          .copy_lease_reads = shared_state.copy_leases.keys_read,
-          .copy_lease_suspensions = shared_state.copy_leases.suspensions,
-          .transactions = shared_state.transactions,
-          .transactions_batched = shared_state.transactions_batched,
-          .transaction_conflicts = shared_state.transaction_conflicts,
-          .transaction_retries = shared_state.transaction_retries,
-          .lock_wait_us = shared_state.lock_wait_us,
-          .intents = shared_state.intents,
-          .elections_won = shared_state.elections_won,
-          .writes_given_up = shared_state.writes_given_up,
-          .link_overflows = shared_state.link_overflows,
-          .keys_compared = shared_state.keys_compared,
-          .copies_damaged = shared_state.copy_faults.found_count(),
-          .log_memory_bytes = shared_state.log_memory_bytes,
-          .changes_memory_bytes = shared_state.changes.size_bytes(),
-          .move = shared_state.move.Get(),
-          .health = shared_state.health.Get()};
 }
 
 }  // namespace torc::cluster

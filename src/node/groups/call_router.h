@@ -1,23 +1,31 @@
 #pragma once
 
-// CallRouter: the cluster as a shard's commands see it. Above all it decides whether a call may run
-// here, with Redis Cluster's rules and error texts.
+// CallRouter: decides whether a call may run here, with Redis Cluster's rules and error texts.
 
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
+#include "command/cluster/cluster_router.h"
+#include "node/groups/refused_rounds.h"
+#include "node/groups/shard_calls.h"
 #include "node/shard/shard_metadata.h"
-#include "node/shard/shard_state.h"
 
 namespace torc::cluster {
 
-class TxnCoordinator;
-
-class CallRouter final : public ClusterInterface {
+class CallRouter final : public ClusterRouter {
  public:
-  CallRouter(ShardState* state, ShardMetadata* metadata, TxnCoordinator* coordinator);
+  // All must outlive it.
+  CallRouter(ShardState* state, ShardMetadata* metadata, ShardCalls* calls, CopyApplier* applier)
+      : state_(state), metadata_(metadata), calls_(calls), applier_(applier) {}
+  Peers<CallRouter>& peers() { return peers_; }
+  // A term's last stamped writes may be lost and sent again: nothing behind them may run first.
+  void RefuseStampedRounds() { refused_.Merge(std::exchange(stamped_, {})); }
+  // A partition has come from the shard of `other`.
+  void TakeRefusedRounds(const CallRouter& other) {
+    refused_.Merge(other.refused_);
+    available_refused_.Merge(other.available_refused_);
+  }
 
   ShardAvailable& available() { return state_->available; }
 
@@ -31,73 +39,26 @@ class CallRouter final : public ClusterInterface {
   // Whether RouteOf would have another shard's client wait for a lock in this partition.
   bool AwaitsLock(const Command& command, Argv argv);
 
-  // --- ClusterInterface
+  // --- ClusterRouter
   Route RouteOf(Session& session, const Command& command, Argv argv, const KeyRef& hint) override;
-  std::string_view Redirection(const Session& session, const Route& route) override;
   const Services* AdmitsRead(Session& session, const KeyRef& key,
                              const Command* unobserved) override;
-  const Services* ServicesOfCurrent() const override;
-  void NoteSettings() override { state_->available.FollowSettings(); }
-  const Command& AvailableForm(const Command& command) const override {
-    return *state_->parts.available->FormOf(command).form;
-  }
-  int ListAvailable(DbIndex db, int slot, size_t count_goal,
-                    std::vector<std::string>* keys) override;
-  void VisitAllAvailable(const std::function<void(const Keyspace&)>& visit) const override {
-    state_->available.VisitAll(visit);
-  }
-  void VisitAvailable(DbIndex db, std::optional<PartitionId> partition,
-                      const TableVisitor& visit) const override {
-    state_->available.Visit(db, partition, visit);
-  }
-  ChangesRead ReadChanges(std::string* place, bool with_available,
-                          const ChangeVisitor& visit) const override {
-    return state_->parts.shared_state->changes.Read(place, visit, with_available);
-  }
-  bool ReadCopy(Session& session, Argv argv) override;
-  Scanned ScanOf(PartitionId partition, int64_t began_s) const override;
-  void HoldServed(Session& session) override;
+  std::string_view Redirection(const Session& session, const Route& route) override;
+  Form FormOf(Route::Kind route, const Command& command) const override;
+  Route ReadCopy(Session& session, const Command& command, Argv argv, Route route) override;
+  void Coordinate(Session& session, const Command& command, Argv argv) override;
   bool AdmitsLookup(PartitionId partition) override;
   std::string_view RefusalInScript(DbIndex db, const Command& command, Argv argv) override;
   bool StaysInSlot(DbIndex db, const Command& command, Argv argv) override;
-  void Publish(std::string_view channel, std::string_view message) override;
-  const ClusterMap& cluster_map() const override { return state_->cluster_map; }
-  std::string_view RefusalOfText(std::string_view name, size_t bytes) const override {
-    return metadata_->RefusalOfText(name, bytes);
-  }
-  void Share(ClusterText kind, std::string_view name, std::optional<std::string> text) override {
-    metadata_->Share(kind, name, std::move(text));
-  }
-  bool HasJustFollowed(ClusterText kind, std::string_view name) const override {
-    return metadata_->HasJustFollowed(kind, name);
-  }
-  ClusterSession& SessionOf(Session& session) override;
-  void Coordinate(Session& session, const Command& command, Argv argv) override;
-  void Abandon(Session& session) override;
-  void Unblock(const Session& session, std::string_view error) override;
   bool IsLocked(const Command& command, Argv argv) override;
+  void HoldServed(Session& session) override;
+  // Any owner takes a write of available keys, which is idempotent. Only the leader has receipts.
+  bool NeedsReceipt(const Command& command) const override { return !command.is_on_available_keys; }
   std::string Recall(const Session& link, const Stamp& stamp) override;
   void KeepReceipt(const Stamp& stamp, std::string_view reply, bool has_effects) override;
-  void Announce(std::string_view channel, std::string_view message) override;
-  void Redirect(ClientId target, std::string_view keys) override;
-  void Ask(AdminRequest admin_request) override;
-  std::vector<ClusterLinkView> links() const override {
-    return state_->parts.shared_state->links.Get();
-  }
-  std::optional<uint64_t> ServingTerm(PartitionId partition) const override {
-    const LocalGroup& group = state_->GroupOf(partition);
-    return group.leading ? std::optional<uint64_t>(group.term.value()) : std::nullopt;
-  }
-  ClusterFigures figures() const override;
-  std::string LinkChallenge(const Session& session) const override {
-    return state_->parts.link_proof->Challenge(session.id);
-  }
-  bool AdmitLink(const Session& session, std::string_view answer, bool is_local) const override {
-    return state_->parts.link_proof->Admits(session.id, answer, is_local);
-  }
 
  private:
-  // Does the work of RouteOf, and leaves the call's slot in ShardState::slot.
+  // Does the work of RouteOf, and leaves the call's slot in RunningCommand::slot.
   Route Judge(Session& session, const Command& command, Argv argv, const KeyRef& hint);
   // What the reply to a command on a partition that is led and held here has to wait for.
   WriteCopies AwaitedBy(const Command& command, const KeyRef& hint, PartitionId partition);
@@ -140,7 +101,12 @@ class CallRouter final : public ClusterInterface {
 
   ShardState* state_;
   ShardMetadata* metadata_;
-  TxnCoordinator* coordinator_;
+  ShardCalls* calls_;
+  CopyApplier* applier_;
+  Peers<CallRouter> peers_{state_, this};
+  RefusedRounds refused_;
+  RefusedRounds available_refused_;  // apart, because available keys do not wait for strong ones
+  RefusedRounds stamped_;            // those that have written here since a term last ended
   std::string redirect_;
   StaleLinks stale_links_;
 };

@@ -7,6 +7,7 @@
 #include "command/dispatch/dispatcher.h"
 #include "command/scan_args.h"
 #include "node/groups/call_router.h"
+#include "node/shard/client_state.h"
 #include "node/wire/messages.h"
 #include "resp/errors.h"
 
@@ -57,7 +58,7 @@ Route CallRouter::JudgeWholeNode(Session& session, const Command& command, Argv 
                                  std::optional<int64_t> came_us) {
   const bool is_scan = command.Is(Fanout::kScan);
   if (!is_scan && !IsFlushCall(command, argv)) return {};
-  ClusterSession& client = SessionOf(session);
+  ClusterSession& client = ClusterPartOf(session, state_->parts);
   if (!came_us) {
     client.flush.reset();
     client.flushed.clear();
@@ -119,17 +120,6 @@ Route CallRouter::JudgeScan(Argv argv, int64_t came_us) {
   return route;
 }
 
-ClusterInterface::Scanned CallRouter::ScanOf(PartitionId partition, int64_t began_s) const {
-  ShardState& shard = state_->Of(partition);
-  if (state_->GroupOf(partition).leading) return {.keyspace = &shard.parts.shard->keyspace()};
-  const FormerLeads& former = state_->parts.shared_state->former_leads;
-  if (!former.IsScanned(partition, began_s)) return {};
-  if (shard.copy_reads.current_us(partition) != CopyReads::kNoCopy) {
-    return {.keyspace = &shard.copies()};
-  }
-  return {.is_gone = former.WasLostDuring(partition, began_s)};
-}
-
 // First flushes the partitions that the node has handed over, at their new leaders; then those it
 // leads.
 Route CallRouter::JudgeFlush(ClusterSession& client, std::optional<DbIndex> db, int64_t came_us) {
@@ -169,7 +159,7 @@ Route CallRouter::JudgeFlush(ClusterSession& client, std::optional<DbIndex> db, 
 // In slices before the command itself, with a pause in which the other owners hear of each.
 Route CallRouter::FlushAvailable(Session& session, std::optional<DbIndex> db) {
   constexpr int64_t kPauseUs = 1000;
-  ClusterSession& client = SessionOf(session);
+  ClusterSession& client = ClusterPartOf(session, state_->parts);
   const auto is_flushed = [&](PartitionId partition) {
     return state_->GroupOf(partition).leading || !state_->PrimaryElsewhere(partition) ||
            client.flushed[partition.value()];

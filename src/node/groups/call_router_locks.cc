@@ -53,8 +53,8 @@ std::optional<MonoUs> CallRouter::LockedSince(const Command& command, Argv argv,
 std::optional<Route> CallRouter::JudgeLocks(const Session& session, const Command& command,
                                             Argv argv) {
   // A call without a slot has asked for that lock before anything else.
-  if (state_->slot != kNoSlot) {
-    if (const auto route = coordinator_->AwaitMetadataLock(session, command)) return route;
+  if (state_->running.slot != kNoSlot) {
+    if (const auto route = calls_->coordinator().AwaitMetadataLock(session, command)) return route;
   }
   bool has_locks = false;
   state_->ForEachHeld([&](const ShardState& shard) { has_locks |= !shard.locks.empty(); });
@@ -63,13 +63,13 @@ std::optional<Route> CallRouter::JudgeLocks(const Session& session, const Comman
   if (session.transaction == nullptr) {
     // A trial that meets a lock on another key is taken back.
     since =
-        LockedSince(command, argv, state_->slot,
+        LockedSince(command, argv, state_->running.slot,
                     IsTriedInSlot(session, command) ? Touches::kOnlyItsKeys : Touches::kWhatItMay);
   } else if (command.Has(kRunsQueue)) {
     std::vector<std::string_view> views;
     for (size_t i = 0; i < session.transaction->size(); ++i) {
       KeepOldest(&since, LockedSince(session.transaction->command(i),
-                                     session.transaction->Args(i, &views), state_->slot));
+                                     session.transaction->Args(i, &views), state_->running.slot));
     }
     // A committed transaction may be about to change a key that the client watches.
     for (const auto& [table, watch] : session.watches) {
@@ -83,7 +83,7 @@ std::optional<Route> CallRouter::JudgeLocks(const Session& session, const Comman
   // queue up behind this one, so it goes back to its client's node or shard, and is sent again.
   const bool holds_up_others = session.forward_round != 0 || session.visiting;
   const bool is_stuck = state_->parts.now() >= *since + kLockIsStuckUs;
-  if (!is_stuck || state_->slot == kNoSlot || (!holds_up_others && !session.standalone)) {
+  if (!is_stuck || state_->running.slot == kNoSlot || (!holds_up_others && !session.standalone)) {
     return Route::Parked(WaitCause::kLock);
   }
   NoteRefused(session);
@@ -92,16 +92,15 @@ std::optional<Route> CallRouter::JudgeLocks(const Session& session, const Comman
 
 // A shard that is borrowed now may have refused the commands that were sent to it.
 bool CallRouter::IsRoundRefused(const Session& link, PartitionId partition) const {
-  return state_->refused.Has(link) ||
-         (state_->Holds(partition) && state_->Of(partition).refused.Has(link));
+  return refused_.Has(link) ||
+         (state_->Holds(partition) && peers_.Of(partition).refused_.Has(link));
 }
 
 void CallRouter::NoteRefused(const Session& session) {
   if (session.visit_round == Session::kLeasedReadRound) return;
   const bool is_forwarded =
       state_->parts.forwards || (session.id.value() & kStandaloneClientBit) != 0;
-  if (session.forward_round != 0 || (session.visiting && is_forwarded))
-    state_->refused.Note(session);
+  if (session.forward_round != 0 || (session.visiting && is_forwarded)) refused_.Note(session);
 }
 
 Route CallRouter::SendBack() const {
@@ -118,8 +117,9 @@ bool CallRouter::AwaitsLock(const Command& command, Argv argv) {
 }
 
 bool CallRouter::StaysInSlot(DbIndex db, const Command& command, Argv argv) {
-  return coordinator_->RunsAtLeader(command, argv) && RefusalInScript(db, command, argv).empty() &&
-         !LockedSince(command, argv, state_->slot).has_value();
+  return calls_->coordinator().RunsAtLeader(command, argv) &&
+         RefusalInScript(db, command, argv).empty() &&
+         !LockedSince(command, argv, state_->running.slot).has_value();
 }
 
 bool CallRouter::IsLocked(const Command& command, Argv argv) {

@@ -21,9 +21,7 @@ class ShardGroups::PutAside {
  private:
   ShardGroups* groups_;
   std::vector<std::pair<ShardState*, UndoLog>> images_;
-  int slot_ = kNoSlot;
-  WriteCopies write_copies_ = WriteCopies::kMost;
-  PartitionId last_changed_;
+  RunningCommand running_;
   std::vector<ShardAvailable::Awaited> awaited_;
 };
 

@@ -8,7 +8,7 @@
 #include "features/cluster/cluster_capacity.h"
 #include "node/groups/shard_groups.h"
 #include "node/memory/memory_account.h"
-#include "node/shard/warm_copies.h"
+#include "node/warming/warm_copies.h"
 #include "store/tier/keyspace_tier.h"
 
 namespace torc::cluster {

@@ -52,7 +52,8 @@ ShardGroups::ShardGroups(Parts parts)
   state_.parts.shard->keyspace().partitions().SetTwin(&state_.copies());
   state_.parts.shard->keyspace().undo().SetUndo(&state_.undo);
   state_.parts.shard->feed().Add(&proposer_);
-  state_.parts.shard->services().cluster = &router_;
+  state_.parts.shard->services().cluster = &cluster_;
+  state_.parts.shard->services().cluster_router = &router_;
   if (state_.parts.shard->index() > 0) return;
   state_.parts.shard->AddBackground(this);
   EveryTick();
@@ -64,6 +65,7 @@ ShardGroups::~ShardGroups() {
   state_.parts.shard->keyspace().expiry().set_spared(nullptr);
   state_.parts.shard->eviction().set_others(nullptr);
   state_.parts.shard->services().cluster = nullptr;
+  state_.parts.shard->services().cluster_router = nullptr;
   state_.parts.shard->services().cluster_version = nullptr;
   state_.parts.shard->feed().Remove(&proposer_);
   Keyspace& keyspace = state_.parts.shard->keyspace();
@@ -86,6 +88,18 @@ void ShardGroups::Join(std::vector<ShardGroups*> shards) {
   for (size_t i = 0; i < state_.owners.size(); ++i)
     state_.owners[i] =
         state_.shards[ShardOf(PartitionId(static_cast<uint16_t>(i)), shards_.size())];
+  const auto join = [this](const auto& part_of) {
+    std::vector<decltype(part_of(*this))> parts;
+    for (ShardGroups* shard : shards_) parts.push_back(part_of(*shard));
+    part_of(*this)->peers().Join(std::move(parts));
+  };
+  join([](ShardGroups& shard) { return &shard.metadata_; });
+  join([](ShardGroups& shard) { return &shard.router_; });
+  join([](ShardGroups& shard) { return &shard.cluster_; });
+  join([](ShardGroups& shard) { return &shard.reads_; });
+  join([](ShardGroups& shard) { return &shard.calls_.link(); });
+  join([](ShardGroups& shard) { return &shard.calls_.events(); });
+  join([](ShardGroups& shard) { return &shard.calls_.listeners(); });
 }
 
 // --- Messages
@@ -94,7 +108,7 @@ bool ShardGroups::BeginTurn(bool has_cold_news) {
   if (has_cold_news) {
     has_cold_news_ = true;
     state_.saver.NoteColdReads();
-    transactions_.participant().NoteColdReads();
+    calls_.participant().NoteColdReads();
   }
   std::unique_ptr<SlotFigures>& slots = state_.parts.shard->services().stats->slots;
   const bool counts_slots = state_.parts.counts_slots != nullptr && *state_.parts.counts_slots;
@@ -102,8 +116,8 @@ bool ShardGroups::BeginTurn(bool has_cold_news) {
     slots = counts_slots ? std::make_unique<SlotFigures>() : nullptr;
   }
   HandleMessages();
-  if (state_.available.Work()) transactions_.participant().NoteColdReads();
-  transactions_.Work();
+  if (state_.available.Work()) calls_.participant().NoteColdReads();
+  calls_.Work();
   thread_moves_.Work();
   if (std::exchange(checkpoint_waits_, false))
     state_.parts.run_alone([this] { BeginCheckpoint(); });
@@ -247,7 +261,7 @@ void ShardGroups::Handle(ToShard& message) {
       return Pause(partition, message.number);
     case ToShard::Kind::kResume:
       thread_moves_.GiveUp(partition);
-      transactions_.key_leases().Reopen(partition);
+      calls_.key_leases().Reopen(partition);
       return state_.paused.Resume(partition);
     case ToShard::Kind::kFollow:
       thread_moves_.GiveUp(partition);
@@ -312,9 +326,9 @@ void ShardGroups::HandleForNode(ToShard& message) {
     case ToShard::Kind::kSeed:
       awaits_seed_ = true;
       return state_.parts.run_alone([this, seed = message.number] { AdoptSeed(seed); });
-    case ToShard::Kind::kTxn:
+    case ToShard::Kind::kCall:
       for (const std::string& bytes : message.payloads)
-        transactions_.Receive(NodeId(message.number), bytes);
+        calls_.link().Receive(NodeId(message.number), bytes);
       return;
     case ToShard::Kind::kFlushDone:
       return state_.copy_reads.NoteNews();
@@ -410,7 +424,7 @@ void ShardGroups::Commit(PartitionId partition, UnitNumber number) {
   group.committed = std::max(group.committed, number);
   reads_.OnCommitted(partition, number);
   group.tail.Commit(number, &state_.parts.shard->keyspace());
-  if (!state_.events.empty()) SendEvents(&state_, state_.events.TakeCommitted(partition, number));
+  calls_.events().Commit(partition, number);
   group.tail.ReleaseUnits(number, [this](GroupWait wait) { state_.Met(wait); });
 }
 
@@ -435,7 +449,7 @@ void ShardGroups::TouchUnsettled() {
 
 uint64_t ShardGroups::EndRun(bool is_told) {
   load_.EndRun();
-  state_.has_early_read = false;
+  state_.touched.set_has_early_read(false);
   // Drops the undo records of commands that changed nothing: their partition may move soon.
   if (!state_.undo.empty()) state_.parts.shard->keyspace().undo().Forget(state_.undo.TakeAll());
   if (is_told) TouchUnsettled();

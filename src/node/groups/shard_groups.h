@@ -24,7 +24,8 @@
 #include "command/session/reply_queue.h"
 #include "engine/background_work.h"
 #include "node/groups/call_router.h"
-#include "node/groups/shard_transactions.h"
+#include "node/groups/shard_calls.h"
+#include "node/groups/shard_cluster.h"
 #include "node/groups/thread_moves.h"
 #include "node/groups/unit_proposer.h"
 #include "node/integrity/copy_comparer.h"
@@ -83,19 +84,19 @@ class ShardGroups final : public BackgroundWork {
   // Whether messages, or work that they asked for, are ready to be handled.
   bool HasMessages() const {
     return (handled_ < messages_.size() && !at_checkpoint_ && !MustWait(messages_[handled_])) ||
-           checkpoint_waits_ || transactions_.has_work() || state_.available.has_work() ||
+           checkpoint_waits_ || calls_.has_work() || state_.available.has_work() ||
            (state_.saver.busy() && !move_slices_.is_spread() &&
             !state_.parts.shard->keyspace().locks().locks_keys());
   }
   class PutAside;  // put_aside.h
   void DropTouches();
-  ShardTransactions& transactions() { return transactions_; }
+  ShardCalls& calls() { return calls_; }
   bool has_locks() const { return !state_.locks.empty(); }
   ThreadMoves& thread_moves() { return thread_moves_; }
   // When the next turn is due, by ShardGroupsParts::now.
   MonoUs due() const {
-    return std::min({transactions_.due(), thread_moves_.due(), state_.available.due(),
-                     comparer_.due(), reads_.due()});
+    return std::min(
+        {calls_.due(), thread_moves_.due(), state_.available.due(), comparer_.due(), reads_.due()});
   }
   LoadMeter& load() { return load_; }
   CommitWaits& waits() { return state_.waits; }
@@ -171,12 +172,14 @@ class ShardGroups final : public BackgroundWork {
   std::vector<ShardGroups*> shards_{this};
   TrackingFeed copies_ear_;  // for tracking clients that read copies
   ShardMetadata metadata_{&state_};
-  ShardTransactions transactions_{&state_, [this] { return EndRun(false); }};
-  CallRouter router_{&state_, &metadata_, &transactions_.coordinator()};
-  UnitProposer proposer_{&state_};
   CopyApplier applier_{&state_};
-  LocalReads& reads_ = transactions_.local_reads();
-  CopyComparer comparer_{&state_, std::bind_front(&UnitProposer::ProposeWithoutChange, &proposer_)};
+  ShardCalls calls_{&state_, [this] { return EndRun(false); }, &applier_};
+  LocalReads& reads_ = calls_.local_reads();
+  CallRouter router_{&state_, &metadata_, &calls_, &applier_};
+  ShardCluster cluster_{&state_, &metadata_, &calls_};
+  UnitProposer proposer_{&state_, &reads_, &calls_.events()};
+  CopyComparer comparer_{&state_, &reads_,
+                         std::bind_front(&UnitProposer::ProposeWithoutChange, &proposer_)};
   StoreWatch store_watch_{&state_};
   LoadMeter load_{&state_};
   ThreadMoves thread_moves_{this};

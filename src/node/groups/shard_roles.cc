@@ -56,25 +56,24 @@ void ShardGroups::Lead(PartitionId partition, Term term) {
   // The replica has not heard of the fault in time, and is about to step down.
   if ((state_.parts.shared_state->copy_faults.Of(partition) & ~CopyFaults::kUnreadable) != 0)
     state_.paused.Pause(partition, EndOfPause(state_, kPauseUs));
-  transactions_.Lead(partition);
+  calls_.Lead(partition);
   reads_.Lead(partition);
 }
 
 void ShardGroups::Pause(PartitionId partition, uint64_t number) {
   const LocalGroup& group = state_.GroupOf(partition);
   if (!group.leading) return;
-  if (!state_.paused.Has(partition)) transactions_.HandOver(partition);
+  if (!state_.paused.Has(partition)) calls_.HandOver(partition);
   state_.paused.Pause(partition, EndOfPause(state_, kPauseUs));
   // The next leader knows nothing of this one's leases.
-  transactions_.key_leases().Close(partition, [=, this, term = group.term] {
+  calls_.key_leases().Close(partition, [=, this, term = group.term] {
     state_.outgoing.push_back({ToConsensus::Kind::kPaused, partition, term, number, {}});
   });
 }
 
 PartitionData ShardGroups::StopServing(PartitionId partition) {
   state_.led.Remove(partition);
-  transactions_.Follow(partition);
-  state_.events.Drop(partition);
+  calls_.Follow(partition);
   Keyspace& served = state_.parts.shard->keyspace();
   const size_t before_bytes = served.usage().data_bytes();
   PartitionData data = served.partitions().TakePartition(partition);
@@ -99,8 +98,7 @@ void ShardGroups::Follow(PartitionId partition) {
         partition,
         EndOfPause(state_, loss == Loss::kHandedOver ? kKnownTransferTargetUs : kTransferTargetUs));
     state_.parts.run_alone([this, partition, loss] { EndListening(partition, loss); });
-    // The term's last stamped writes may be lost and sent again: nothing behind them may run first.
-    if (!group.tail.empty()) state_.refused.Merge(std::exchange(state_.stamped, {}));
+    if (!group.tail.empty()) router_.RefuseStampedRounds();
     group.tail.FailAll([this](GroupWait wait) {
       IsPlanted(DriverBug::kDoubtTakenForSuccess) ? state_.Met(wait) : state_.Failed(wait);
     });
@@ -138,7 +136,7 @@ void ShardGroups::EndListening(PartitionId partition, Loss loss) {
     session->reply_mode = blocked->reply_mode;
     if (blocked->stamp.has_value())
       blocked->args.emplace(blocked->args.begin(), WordOf(*blocked->stamp));
-    router_.SessionOf(*session).again = std::move(blocked->args);
+    cluster_.SessionOf(*session).again = std::move(blocked->args);
     services.outbox->NoteOutput(*session);
   }
   state_.parts.shard->keyspace().watches().NoteChangeOf(is_there);
@@ -163,11 +161,11 @@ void ShardGroups::FlushForOther(PartitionId partition, Term term, UnitNumber num
       keyspace.partitions().Flush(flushed, partition);
     }
     const std::array<std::string_view, 1> args = {db ? "FLUSHDB" : "FLUSHALL"};
-    state_.flushed_alone = partition;
+    state_.running.flushed_alone = partition;
     services.feed->BeginUnit();
     services.feed->Emit({.db = db.value_or(DbIndex()), .args = args, .events = {}});
     services.feed->EndUnit();
-    state_.flushed_alone.reset();
+    state_.running.flushed_alone.reset();
     services.process->tracking->InvalidateIf(
         [&](std::string_view key) { return keyspace.Ref(key).partition == partition; });
     services.dispatcher->ServeGone();

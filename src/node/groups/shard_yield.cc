@@ -9,9 +9,7 @@ namespace torc::cluster {
 
 ShardGroups::PutAside::PutAside(ShardGroups* groups) : groups_(groups) {
   if (groups == nullptr) return;
-  slot_ = groups->state_.slot;
-  write_copies_ = groups->state_.write_copies;
-  last_changed_ = groups->state_.last_changed;
+  running_ = groups->state_.running;
   // It stays in place as well: the client's earlier replies are about to be held for it.
   awaited_ = groups->state_.available.Exchange({});
   groups->state_.available.Exchange(awaited_);
@@ -26,13 +24,11 @@ ShardGroups::PutAside::~PutAside() {
     shard->parts.shard->keyspace().undo().Forget(shard->undo.TakeAll());
     shard->undo = std::move(images);
   }
-  groups_->state_.slot = slot_;
-  groups_->state_.write_copies = write_copies_;
-  groups_->state_.last_changed = last_changed_;
+  groups_->state_.running = running_;
   groups_->state_.available.Exchange(awaited_);
   // The resumed command's reply must wait for what it reads.
-  if (slot_ == kNoSlot) return;
-  const PartitionId partition = groups_->state_.PartitionOfSlot(slot_);
+  if (running_.slot == kNoSlot) return;
+  const PartitionId partition = groups_->state_.PartitionOfSlot(running_.slot);
   if (groups_->state_.Holds(partition)) groups_->state_.touched.Add(partition);
 }
 

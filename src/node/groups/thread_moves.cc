@@ -29,7 +29,7 @@ void ThreadMoves::GiveUp(PartitionId partition) {
 void ThreadMoves::End() {
   groups_->state_.available.set_moving(std::nullopt);
   if (attempt_.has_paused) {
-    groups_->transactions_.key_leases().Reopen(moves_.front().partition);
+    groups_->calls_.key_leases().Reopen(moves_.front().partition);
     groups_->state_.paused.Resume(moves_.front().partition);
   }
   moves_.pop_front();
@@ -41,7 +41,7 @@ bool ThreadMoves::IsStillWanted() const {
   const PartitionId partition = moves_.front().partition;
   return state.groups[partition.value()].leading && state.parts.now() < attempt_.until &&
          state.paused.Has(partition) == attempt_.has_paused &&
-         groups_->transactions_.key_leases().IsClosed(partition) == attempt_.has_paused;
+         groups_->calls_.key_leases().IsClosed(partition) == attempt_.has_paused;
 }
 
 void ThreadMoves::WorkOn() {
@@ -67,8 +67,7 @@ bool ThreadMoves::IsAtRest(ShardGroups& shard) {
     keyspace.graveyard().Reclaim(kReclaimedBeforeMove);
     return keyspace.snapshot().under_way() || keyspace.graveyard().has_garbage();
   };
-  return !shard.transactions_.MustStandStill() && !state.saver.busy() &&
-         !state.available.survey() &&
+  return !shard.calls_.MustStandStill() && !state.saver.busy() && !state.available.survey() &&
          !state.parts.shard->services().process->indexes->needs_tick() &&
          !is_busy(state.parts.shard->keyspace()) && !is_busy(state.copies());
 }
@@ -83,7 +82,7 @@ bool ThreadMoves::IsSettled(PartitionId partition) const {
 
 void ThreadMoves::Step() {
   ShardState& state = groups_->state_;
-  if (groups_->transactions_.MustStandStill() || (!attempt_.has_paused && !serve_all_())) return;
+  if (groups_->calls_.MustStandStill() || (!attempt_.has_paused && !serve_all_())) return;
   if (moves_.empty() || !IsStillWanted()) return;
   const auto [partition, to] = moves_.front();
   ShardGroups& target = *groups_->shards_[to];
@@ -93,9 +92,9 @@ void ThreadMoves::Step() {
     attempt_.until = MonoUs(INT64_MAX);
     state.available.set_moving(partition);
     state.paused.Pause(partition, MonoUs(INT64_MAX));
-    groups_->transactions_.key_leases().Close(partition, [this] { attempt_.has_leases = false; });
+    groups_->calls_.key_leases().Close(partition, [this] { attempt_.has_leases = false; });
   }
-  state.txn_link->Release();
+  groups_->calls_.link().Release();
   if (!IsSettled(partition) || !state.available.MayGive(partition, &target.state_.available) ||
       !state.parts.port->reassign(partition, to))
     return;
@@ -112,7 +111,7 @@ void ThreadMoves::Switch(PartitionId partition, ShardGroups& target) {
   ShardState& to = target.state_;
   LocalGroup& old_group = from.groups[partition.value()];
   LocalGroup& new_group = to.groups[partition.value()];
-  new_group.handed_interests = groups_->transactions_.participant().InterestsToHand(partition);
+  new_group.handed_interests = groups_->calls_.participant().InterestsToHand(partition);
   old_group.ForgetHandedInterests();
   to.copies().partitions().PutPartition(partition, groups_->StopServing(partition));
   if (const KeyspaceTier* const tier = from.copies().tier()) tier->reads().VoidJobs();
@@ -131,8 +130,7 @@ void ThreadMoves::Switch(PartitionId partition, ShardGroups& target) {
   process.dataset->SetOwner(partition, &to.parts.shard->keyspace());
   // The partition's tracker compares the numbers of its units.
   to.last_number = std::max(to.last_number, from.last_number);
-  to.refused.Merge(from.refused);
-  to.available_refused.Merge(from.available_refused);
+  target.router_.TakeRefusedRounds(groups_->router_);
   target.Lead(partition, old_group.term);
   new_group.served = true;
   new_group.committed_index = old_group.committed_index;

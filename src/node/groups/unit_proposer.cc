@@ -7,8 +7,6 @@
 #include "base/check.h"
 #include "command/spec/key_extraction.h"
 #include "node/driver_bug.h"
-#include "node/reads/local_reads.h"
-#include "node/shard/txn_link.h"
 #include "types/string/string.h"
 
 namespace torc::cluster {
@@ -79,8 +77,8 @@ void UnitProposer::OnEffect(const Effect& effect) {
     unit_rest_ = effect.args[0] == "DEL" ? UndoLog::Rest::kNothing : UndoLog::Rest::kValue;
   }
   if (IsOfWholePartition(effect.args[0])) {
-    if (state_->flushed_alone)
-      return PartOf(*state_->flushed_alone).encoder.Add(effect.db, effect.args);
+    if (state_->running.flushed_alone)
+      return PartOf(*state_->running.flushed_alone).encoder.Add(effect.db, effect.args);
     for (size_t i = 0; i < state_->groups.size(); ++i) {
       const PartitionId partition(static_cast<uint16_t>(i));
       if (state_->GroupOf(partition).leading) PartOf(partition).encoder.Add(effect.db, effect.args);
@@ -94,7 +92,7 @@ void UnitProposer::OnEffect(const Effect& effect) {
 }
 
 void UnitProposer::OnUnitEnd(uint64_t /*unit*/) {
-  if (part_count_ == 0) return SendEvents(state_, state_->events.TakeNew());
+  if (part_count_ == 0) return events_->SendNew();
   // Commands that changed nothing also leave undo images, even for other partitions.
   state_->ForEachHeld([this](ShardState& shard) {
     auto images = unit_cause_ == Cause::kCommand
@@ -154,8 +152,7 @@ void UnitProposer::Propose(PartitionId partition, UnitEncoder* unit,
       if (part.uncut) shard.outgoing.back().uncut = std::make_unique<UncutValue>(*part.uncut);
     }
   }
-  if (state_->events.has_new())
-    shard.events.Hold(partition, group.proposed, state_->events.TakeNew());
+  events_->Hold(partition, group.proposed);
   if (shard.saver.busy()) shard.saver.NoteUnit(partition, images);
   const int64_t leaving_bytes =
       unit_cause_ == Cause::kEviction
@@ -165,15 +162,16 @@ void UnitProposer::Propose(PartitionId partition, UnitEncoder* unit,
                  unit_cause_ == Cause::kCommand ? unit_bytes : 0);
   if (!parts.empty()) group.tail.KeepParts(std::move(parts));
   if (!std::exchange(group.listed, true)) shard.unsettled.push_back(partition);
-  state_->last_changed = partition;
+  state_->running.last_changed = partition;
   // No reply waits for an expiry or eviction as such: a command that sees it has touched the
   // partition itself. But an early read has done so without waiting for any unit.
   if (unit_cause_ == Cause::kCommand) {
-    const bool awaits_holders =
-        state_->write_copies == WriteCopies::kOne && !state_->reads->MayAcknowledgeEarly(partition);
-    state_->touched.Add(partition, awaits_holders ? WriteCopies::kMost : state_->write_copies);
+    const bool awaits_holders = state_->running.write_copies == WriteCopies::kOne &&
+                                !reads_->MayAcknowledgeEarly(partition);
+    state_->touched.Add(partition,
+                        awaits_holders ? WriteCopies::kMost : state_->running.write_copies);
   }
-  if (state_->has_early_read && state_->touched.awaited(partition) == WriteCopies::kOne &&
+  if (state_->touched.has_early_read() && state_->touched.awaited(partition) == WriteCopies::kOne &&
       unit_cause_ != Cause::kCommand) {
     state_->touched.Add(partition);
   }

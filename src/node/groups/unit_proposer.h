@@ -8,13 +8,16 @@
 #include <string>
 #include <vector>
 
-#include "node/shard/shard_state.h"
+#include "node/listeners/remote_events.h"
+#include "node/reads/local_reads.h"
 
 namespace torc::cluster {
 
 class UnitProposer final : public EffectSink {
  public:
-  explicit UnitProposer(ShardState* state) : state_(state) {}
+  // All must outlive it.
+  UnitProposer(ShardState* state, LocalReads* reads, RemoteEvents* events)
+      : state_(state), reads_(reads), events_(events) {}
 
   void OnEffect(const Effect& effect) override;
   void OnUnitEnd(uint64_t unit) override;
@@ -35,6 +38,8 @@ class UnitProposer final : public EffectSink {
   std::optional<PartitionId> PartitionOfEffect(const Effect& effect) const;
 
   ShardState* state_;
+  LocalReads* reads_;
+  RemoteEvents* events_;
   // The state of the unit that is being recorded.
   std::vector<UnitPart> parts_;  // the first is kept between units, to reuse its memory
   size_t part_count_ = 0;        // of this unit

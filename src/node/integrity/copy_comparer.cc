@@ -7,7 +7,6 @@
 
 #include "base/hash.h"
 #include "base/text.h"
-#include "node/reads/local_reads.h"
 #include "store/tier/keyspace_tier.h"
 
 namespace torc::cluster {
@@ -45,7 +44,7 @@ bool CopyComparer::TakeUse() {
   const uint64_t count = stats.changes + stats.hits + stats.misses + state_->role_changes;
   bool is_used = std::exchange(use_count_, count) != count;
   for (size_t i = 0; i < state_->groups.size() && !is_used; ++i)
-    is_used = state_->reads->HasHolders(PartitionId(static_cast<uint16_t>(i)));
+    is_used = reads_->HasHolders(PartitionId(static_cast<uint16_t>(i)));
   return is_used;
 }
 

@@ -12,6 +12,7 @@
 #include <string>
 #include <utility>
 
+#include "node/reads/local_reads.h"
 #include "node/shard/shard_state.h"
 #include "node/wire/compared_range.h"
 
@@ -19,10 +20,11 @@ namespace torc::cluster {
 
 class CopyComparer {
  public:
-  // Both must outlive it.
   // As UnitProposer::ProposeWithoutChange.
   using Propose = std::function<void(PartitionId partition, std::span<const std::string> effect)>;
-  CopyComparer(ShardState* state, Propose propose) : state_(state), propose_(std::move(propose)) {}
+  // `state` and `reads` must outlive it.
+  CopyComparer(ShardState* state, const LocalReads* reads, Propose propose)
+      : state_(state), reads_(reads), propose_(std::move(propose)) {}
 
   // Between turns. Takes about half a millisecond when a stretch is due.
   void Work(MonoUs now);
@@ -41,6 +43,7 @@ class CopyComparer {
   int64_t Compare(ComparedRange range);
 
   ShardState* state_;
+  const LocalReads* reads_;
   Propose propose_;
   // Where the pass goes on.
   size_t partition_ = 0;

@@ -35,14 +35,18 @@ void KeyLeases::Suspend(const ShardState& state) {
   state.parts.shared_state->leases_keys_from_us = (state.parts.now() + kSuspendLeasesUs).value();
 }
 
-void KeyLeases::Receive(const TxnMessage& message) {
-  const Scratch::Key key(message.steps[0].db, message.steps[0].args[0]);
-  if (message.kind == TxnMessage::Kind::kLeaseAsk) return Grant(message, key);
-  const auto found = leases_.find(key);
+KeyLeases::KeyLeases(CallLink* link, Scratch* scratch, Participant* participant)
+    : link_(link), scratch_(scratch), participant_(participant) {
+  link->Serve<KeyLeaseAsk>({.is_for_partition = true}, std::bind_front(&KeyLeases::Grant, this));
+  link->Serve<KeyLeaseReturn>({}, std::bind_front(&KeyLeases::TakeBack, this));
+}
+
+void KeyLeases::TakeBack(ShardAddress from, const KeyLeaseReturn& returned) {
+  const auto found = leases_.find({returned.db, returned.key});
   if (found == leases_.end()) return;
   Lease& lease = found->second;
-  if (lease.id != message.id || lease.phase != Lease::Phase::kRecalled) return;
-  std::erase_if(lease.readers, [&](const auto& reader) { return reader.first == message.from; });
+  if (lease.id != returned.lease || lease.phase != Lease::Phase::kRecalled) return;
+  std::erase_if(lease.readers, [&](const auto& reader) { return reader.first == from; });
   if (lease.readers.empty()) Release(&lease);
 }
 
@@ -68,19 +72,18 @@ MonoUs KeyLeases::EndOfLease(DbIndex db, const KeyRef& key, MonoUs now) const {
   return std::min(now + life_us, parts.shared_state->LeaseUntil(key.partition));
 }
 
-void KeyLeases::Grant(const TxnMessage& ask, const Scratch::Key& key) {
+void KeyLeases::Grant(ShardAddress from, const KeyLeaseAsk& ask) {
+  const Scratch::Key key(ask.db, ask.key);
   ShardState& state = link_->state();
   Keyspace& keyspace = state.parts.shard->keyspace();
   const KeyRef ref = keyspace.Ref(key.second);
   const MonoUs now = link_->now();
   const MonoUs until = EndOfLease(key.first, ref, now);
-  TxnMessage grant{.kind = TxnMessage::Kind::kLeaseGrant,
-                   .serial = ask.serial,
-                   .steps = {{.db = key.first, .args = {key.second}}}};
+  KeyLeaseGrant grant{.db = ask.db, .key = ask.key, .serial = ask.serial};
   auto found = leases_.find(key);
   const bool may_grant = found == leases_.end() ? leases_.size() < kLeasesMax
                                                 : found->second.phase == Lease::Phase::kHeld;
-  if (until <= now || !may_grant) return link_->Send(ask.from, std::move(grant));
+  if (until <= now || !may_grant) return link_->Send(from, Pack(std::move(grant)));
   if (found == leases_.end()) {
     // The term names the node, and the clock is the same for all its shards.
     last_number_ = std::max(last_number_ + 1, static_cast<uint64_t>(now.value()));
@@ -91,36 +94,34 @@ void KeyLeases::Grant(const TxnMessage& ask, const Scratch::Key& key) {
   Lease& lease = found->second;
   lease.until = std::max(lease.until, until);
   due_ = std::min(due_, lease.until);
-  std::erase_if(lease.readers, [&](const auto& reader) {
-    return reader.first == ask.from || reader.second <= now;
-  });
-  lease.readers.emplace_back(ask.from, lease.until);
+  std::erase_if(lease.readers,
+                [&](const auto& reader) { return reader.first == from || reader.second <= now; });
+  lease.readers.emplace_back(from, lease.until);
   keyspace.pools().ClockOf(key.first, ref.text).Touch(keyspace.Peek(key.first, ref).entry);
-  grant.id = lease.id;
-  grant.steps[0].number = static_cast<uint64_t>(until - now);
+  grant.lease = lease.id;
+  grant.duration_us = static_cast<uint64_t>(until - now);
   // A renewal tells nothing new of the key, so it need not wait for a commit.
-  if (ask.steps.size() == 1) return link_->Send(ask.from, std::move(grant));
-  grant.answers = RunReads(ask, ref.partition);
-  link_->SendWhenSafe(ref.partition, WriteCopies::kMost, ask.from, std::move(grant));
+  if (ask.reads.empty()) return link_->Send(from, Pack(std::move(grant)));
+  grant.replies = RunReads(ask, ref.partition);
+  link_->SendWhenSafe(ref.partition, WriteCopies::kMost, from, Pack(std::move(grant)));
 }
 
-Words KeyLeases::RunReads(const TxnMessage& ask, PartitionId partition) {
+Words KeyLeases::RunReads(const KeyLeaseAsk& ask, PartitionId partition) {
   ShardState& state = link_->state();
   Shard& shard = *state.parts.shard;
-  const Step& named = ask.steps[0];
   Session reader;
-  reader.db = named.db;
+  reader.db = ask.db;
   const LockSet no_locks;
   std::vector<PendingEffect> effects;
   Trial trial({&state, scratch_, partition, shard.now(), &no_locks, &effects});
   Words replies;
-  for (const Step& step : std::span(ask.steps).subspan(1)) {
+  for (const Step& step : ask.reads) {
     const std::vector<std::string_view> argv = ViewsOf(step.args);
     const Command* const command =
         argv.size() < 2 ? nullptr : CommandOf(*state.parts.commands, argv);
     const bool may_run =
         command != nullptr && IsLeasable(*command) && step.op == Step::Op::kCommand &&
-        step.db == named.db && argv[1] == named.args[0] &&
+        step.db == ask.db && argv[1] == ask.key &&
         (!state.available.in_use() || state.available.AreAllStrong(step.db, *command, argv)) &&
         !(command->Has(kMayYield) && shard.IsLong(reader, *command, argv));
     std::string reply = may_run ? trial.Run(step) : "";
@@ -135,10 +136,7 @@ void KeyLeases::Recall(const Scratch::Key& key, Lease* lease) {
   lease->phase = Lease::Phase::kRecalled;
   ++link_->state().parts.shared_state->hot_key_recalls;
   for (const auto& [reader, until] : lease->readers) {
-    link_->Send(reader, {.kind = TxnMessage::Kind::kLeaseRevoke,
-                         .id = lease->id,
-                         .partition = lease->partition,
-                         .steps = {{.db = key.first, .args = {key.second}}}});
+    link_->Send(reader, Pack(KeyLeaseRevoke{{lease->partition, key.first, key.second, lease->id}}));
   }
   if (IsPlanted(DriverBug::kKeyLeaseNotRecalled)) Release(lease);
 }

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "node/txn/participant.h"
+#include "node/wire/typed_calls.h"
 
 namespace torc::cluster {
 
@@ -25,11 +26,8 @@ class KeyLeases {
   static constexpr int64_t kRestUs = 5'000;
 
   // All three must outlive it.
-  KeyLeases(TxnLink* link, Scratch* scratch, Participant* participant)
-      : link_(link), scratch_(scratch), participant_(participant) {}
+  KeyLeases(CallLink* link, Scratch* scratch, Participant* participant);
 
-  // A kLeaseAsk or kLeaseReturn that names a key.
-  void Receive(const TxnMessage& message);
   // Revokes what is in somebody's way, and ends what has lapsed.
   void Look(MonoUs now);
   MonoUs due() const { return due_; }
@@ -56,14 +54,15 @@ class KeyLeases {
 
   // Until when the key may be leased; not after `now` if it may not.
   MonoUs EndOfLease(DbIndex db, const KeyRef& key, MonoUs now) const;
-  void Grant(const TxnMessage& ask, const Scratch::Key& key);
+  void Grant(ShardAddress from, const KeyLeaseAsk& ask);
+  void TakeBack(ShardAddress from, const KeyLeaseReturn& returned);
   // An empty reply stands for a read that has to be forwarded.
-  Words RunReads(const TxnMessage& ask, PartitionId partition);
+  Words RunReads(const KeyLeaseAsk& ask, PartitionId partition);
   void Recall(const Scratch::Key& key, Lease* lease);
   void Release(Lease* lease);
   void TellIfFree(PartitionId partition);
 
-  TxnLink* link_;
+  CallLink* link_;
   Scratch* scratch_;
   Participant* participant_;
   std::map<Scratch::Key, Lease> leases_;

@@ -21,6 +21,12 @@ constexpr int64_t kHitsPerWriteMin = 32;
 
 }  // namespace
 
+LeasedReplies::LeasedReplies(CallLink* link) : link_(link) {
+  link->Serve<KeyLeaseGrant>(
+      {}, [this](ShardAddress /*from*/, KeyLeaseGrant&& grant) { TakeGrant(std::move(grant)); });
+  link->Serve<KeyLeaseRevoke>({}, std::bind_front(&LeasedReplies::GiveBack, this));
+}
+
 uint64_t LeasedReplies::HashOf(DbIndex db, std::string_view key) const {
   return link_->state().parts.shard->keyspace().HashOf(key) + db.value();
 }
@@ -81,32 +87,24 @@ bool LeasedReplies::Answer(Session& session, const Command& command, Argv argv) 
 void LeasedReplies::Ask(HotKey* key, MonoUs now) {
   // No two asks have the same serial.
   if (std::exchange(last_asked_at_, now) == now) return;
-  TxnMessage ask{.kind = TxnMessage::Kind::kLeaseAsk,
-                 .partition = link_->state().parts.shard->keyspace().Ref(key->text).partition,
-                 .serial = static_cast<uint64_t>(now.value()),
-                 .steps = {{.db = key->db, .args = {key->text}}}};
+  KeyLeaseAsk ask{.partition = link_->state().parts.shard->keyspace().Ref(key->text).partition,
+                  .db = key->db,
+                  .key = key->text,
+                  .serial = static_cast<uint64_t>(now.value())};
   key->asked.clear();
   for (size_t i = 0; i < key->reads.size(); ++i) {
     if (key->reads[i].reply.has_value()) continue;
     key->asked.push_back(i);
-    ask.steps.push_back(key->reads[i].step);
+    ask.reads.push_back(key->reads[i].step);
   }
   key->asked_at = now;
   key->ask_at = now + kLeaseAskLostUs;
-  link_->SendToLeader(std::move(ask));
+  link_->SendToLeader(Pack(std::move(ask)));
 }
 
-void LeasedReplies::Receive(TxnMessage&& message) {
-  const Step& named = message.steps[0];
-  const auto found = keys_.find(HashOf(named.db, named.args[0]));
-  HotKey* const key = found == keys_.end() ? nullptr : &found->second;
-  if (message.kind == TxnMessage::Kind::kLeaseGrant) {
-    const bool is_awaited =
-        key != nullptr && key->asked_at == MonoUs(static_cast<int64_t>(message.serial));
-    if (is_awaited) TakeGrant(key, &message);
-    return;
-  }
-  if (key != nullptr) {
+void LeasedReplies::GiveBack(ShardAddress leader, KeyLeaseRevoke&& revoke) {
+  if (const auto found = keys_.find(HashOf(revoke.db, revoke.key)); found != keys_.end()) {
+    HotKey* const key = &found->second;
     const bool has_paid = key->hits_of_lease >= kHitsPerWriteMin;
     EndLease(key);
     key->reads.clear();
@@ -114,28 +112,29 @@ void LeasedReplies::Receive(TxnMessage&& message) {
     key->ask_at = link_->now() + 2 * KeyLeases::kRestUs;
     if (!has_paid) keys_.erase(found);
   }
-  message.kind = TxnMessage::Kind::kLeaseReturn;
-  const ShardAddress leader = message.from;
-  link_->Send(leader, std::move(message));
+  link_->Send(leader, Pack(KeyLeaseReturn{std::move(revoke)}));
 }
 
-void LeasedReplies::TakeGrant(HotKey* key, TxnMessage* grant) {
+void LeasedReplies::TakeGrant(KeyLeaseGrant&& grant) {
+  const auto found = keys_.find(HashOf(grant.db, grant.key));
+  if (found == keys_.end() || found->second.asked_at != MonoUs(static_cast<int64_t>(grant.serial)))
+    return;
+  HotKey* const key = &found->second;
   const MonoUs asked_at = *std::exchange(key->asked_at, std::nullopt);
   const MonoUs now = link_->now();
-  const auto granted_us =
-      static_cast<int64_t>(std::min<uint64_t>(grant->steps[0].number, INT32_MAX));
-  if (granted_us == 0 || grant->answers.size() != key->asked.size()) {
+  const auto granted_us = static_cast<int64_t>(std::min<uint64_t>(grant.duration_us, INT32_MAX));
+  if (granted_us == 0 || grant.replies.size() != key->asked.size()) {
     key->refusals = std::min(key->refusals + 1, kRefusalDoublingsMax);
     key->ask_at = now + (KeyLeases::kRestUs << key->refusals);
     return;
   }
-  if (grant->id != key->lease) EndLease(key);
+  if (grant.lease != key->lease) EndLease(key);
   key->refusals = 0;
-  key->lease = grant->id;
+  key->lease = grant.lease;
   key->until = asked_at + LeastLocalUs(granted_us);
   for (size_t i = 0; i < key->asked.size(); ++i) {
     std::string& reply = key->reads[key->asked[i]].reply.emplace();
-    if (bytes_ + grant->answers[i].size() <= kBytesMax) reply = std::move(grant->answers[i]);
+    if (bytes_ + grant.replies[i].size() <= kBytesMax) reply = std::move(grant.replies[i]);
     bytes_ += reply.size();
   }
   const bool lacks_reply =

@@ -9,8 +9,9 @@
 #include <string>
 #include <vector>
 
+#include "node/calls/call_link.h"
 #include "node/leases/key_heat.h"
-#include "node/shard/txn_link.h"
+#include "node/wire/typed_calls.h"
 
 namespace torc::cluster {
 
@@ -22,7 +23,7 @@ class LeasedReplies {
   static constexpr size_t kBytesMax = size_t{2} << 20;  // of all replies
 
   // `link` must outlive it.
-  explicit LeasedReplies(TxnLink* link) : link_(link) {}
+  explicit LeasedReplies(CallLink* link);
 
   // For a command that is about to be forwarded. Returns true if it has written the reply instead.
   bool Answer(Session& session, const Command& command, Argv argv);
@@ -30,8 +31,6 @@ class LeasedReplies {
   void Count(const Session& session, const Command& command, Argv argv) {
     (void)Heat(session, command, argv);
   }
-  // A kLeaseGrant or kLeaseRevoke that names a key.
-  void Receive(TxnMessage&& message);
   // Forgets the keys that have cooled down.
   void Look(MonoUs now);
   MonoUs due() const { return due_; }
@@ -63,10 +62,11 @@ class LeasedReplies {
   // Null if the key has too many.
   static Read* FindOrAdd(HotKey* key, int protocol, Argv argv, MonoUs now);
   void Ask(HotKey* key, MonoUs now);
-  void TakeGrant(HotKey* key, TxnMessage* grant);
+  void TakeGrant(KeyLeaseGrant&& grant);
+  void GiveBack(ShardAddress leader, KeyLeaseRevoke&& revoke);
   void EndLease(HotKey* key);
 
-  TxnLink* link_;
+  CallLink* link_;
   KeyHeat heat_;
   absl::flat_hash_map<uint64_t, HotKey> keys_;  // by HashOf
   size_t bytes_ = 0;

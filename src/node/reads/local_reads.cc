@@ -39,11 +39,15 @@ bool AllKeys(const Transaction& queue, const auto& holds) {
 }  // namespace
 
 // Without a BusyHost no command yields: the copies change between turns, whatever is locked.
-LocalReads::LocalReads(ShardState* state)
-    : state_(state),
-      shared_(&state->parts.shared_state->copy_leases),
-      dataset_(static_cast<int>(state->groups.size())) {
-  state_->reads = this;
+LocalReads::LocalReads(CallLink* link, CopyApplier* applier)
+    : link_(link),
+      state_(&link->state()),
+      applier_(applier),
+      shared_(&state_->parts.shared_state->copy_leases),
+      dataset_(static_cast<int>(state_->groups.size())) {
+  link->Serve({CallMessage::Kind::kRead},
+              {.needs_all_shards = [this](const CallMessage& read) { return !HoldsKeysOf(read); }},
+              [this](CallMessage&& read) { Answer(read); });
   const Services& own = state_->parts.shard->services();
   dataset_.AddShard(own.keyspace);
   process_.commands = own.process->commands;
@@ -90,11 +94,11 @@ bool LocalReads::IsLeased(PartitionId partition, MonoUs now) const {
 
 // The lease is read before the notices: the driver sets them in the other order.
 bool LocalReads::IsCurrentAtCopy(const KeyRef& key, MonoUs now) const {
-  const ShardState& owner = state_->Of(key.partition);
-  const UnappliedKeys& unapplied = owner.reads->unapplied_;
+  const LocalReads& peer = peers_.Of(key.partition);
+  const UnappliedKeys& unapplied = peer.unapplied_;
   return IsLeased(key.partition, now) &&
          unapplied.last_notice(key.partition) == shared_->Of(key.partition).last_notice &&
-         !unapplied.MayHave(key) && !owner.applier->HasWaiting(key.partition) &&
+         !unapplied.MayHave(key) && !peer.applier_->HasWaiting(key.partition) &&
          state_->parts.shared_state->copy_faults.Of(key.partition) == 0;
 }
 

@@ -7,16 +7,17 @@
 #include <cstdint>
 #include <vector>
 
-#include "node/reads/copy_touches.h"
+#include "node/calls/call_link.h"
 #include "node/reads/unapplied_keys.h"
-#include "node/shard/shard_state.h"
+#include "node/shard/copy_applier.h"
+#include "node/warming/copy_touches.h"
 
 namespace torc::cluster {
 
 class LocalReads {
  public:
-  // `state` must outlive it.
-  explicit LocalReads(ShardState* state);
+  // Both must outlive it.
+  LocalReads(CallLink* link, CopyApplier* applier);
   LocalReads(const LocalReads&) = delete;
   LocalReads& operator=(const LocalReads&) = delete;
 
@@ -44,9 +45,7 @@ class LocalReads {
     return now >= asks_copies_from_ && now.value() < shared_->wanted_until_us;
   }
   void NoteUnleased(MonoUs now);
-  // Whether the shards at hand have all keys of a kRead.
-  bool HoldsKeysOf(const TxnMessage& read) const;
-  void Answer(const TxnMessage& read);
+  CallLink& link() const { return *link_; }
 
   // --- For a partition that is led here
   // Whether its commits may wait for holders.
@@ -71,6 +70,7 @@ class LocalReads {
     if (ages_.is_kept()) NoteAges(partition, number);
   }
 
+  Peers<LocalReads>& peers() { return peers_; }
   MonoUs due() const { return touches_.due(); }
   void Look(MonoUs now);
 
@@ -90,6 +90,9 @@ class LocalReads {
     std::vector<std::string_view> argv;
   };
 
+  // Whether the shards at hand have all keys of a kRead.
+  bool HoldsKeysOf(const CallMessage& read) const;
+  void Answer(const CallMessage& read);
   // Fills keys_. False unless there are keys, and all are current.
   bool FindCurrent(const Session& session, const Command& command, Argv argv, MonoUs now);
   bool AddKeys(const Session& session, const Command& command, Argv argv, MonoUs now);
@@ -101,20 +104,23 @@ class LocalReads {
   // The rest of Admit, for current keys_.
   bool AdmitKeys(DbIndex db, MonoUs now);
   // Empty unless all steps are reads that it Covers.
-  std::vector<Read> ReadsOf(const Session& reader, const TxnMessage& read) const;
+  std::vector<Read> ReadsOf(const Session& reader, const CallMessage& read) const;
   bool FindCurrent(const Session& reader, const std::vector<Read>& reads, MonoUs now);
   // Runs the reads on keys_, and leaves it to the client's node to count hits and misses.
-  void RunForOther(Session& reader, const std::vector<Read>& reads, TxnMessage* answer);
+  void RunForOther(Session& reader, const std::vector<Read>& reads, CallMessage* answer);
   void NoteAges(PartitionId partition, UnitNumber number);
   // Makes services() reach keys_, and notes their use for eviction.
   void Open(DbIndex db, MonoUs now);
 
+  CallLink* link_;
   ShardState* state_;
+  CopyApplier* applier_;
+  Peers<LocalReads> peers_{state_, this};
   SharedLeases* shared_;
   UnappliedKeys unapplied_{state_->parts.commands, &state_->copies()};
   KeyAges ages_;
   MonoUs asks_copies_from_{INT64_MIN};
-  CopyTouches touches_{state_};
+  CopyTouches touches_{link_};
   Dataset dataset_;  // has the sources of keys_
   ProcessServices process_;
   Services services_;

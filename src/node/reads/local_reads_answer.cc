@@ -7,8 +7,8 @@
 #include <tuple>
 #include <utility>
 
+#include "node/calls/call_link.h"
 #include "node/reads/local_reads.h"
-#include "node/shard/txn_link.h"
 #include "node/wire/call_keys.h"
 
 namespace torc::cluster {
@@ -29,7 +29,7 @@ void LocalReads::NoteUnleased(MonoUs now) {
   asks_copies_from_ = now + kLeasesWantedUs / 8;
 }
 
-bool LocalReads::HoldsKeysOf(const TxnMessage& read) const {
+bool LocalReads::HoldsKeysOf(const CallMessage& read) const {
   if (read.steps.empty() || read.steps[0].args.empty()) return true;
   if (read.steps[0].is_nested) return false;
   return std::ranges::all_of(std::span(read.steps[0].args).subspan(1),
@@ -39,7 +39,7 @@ bool LocalReads::HoldsKeysOf(const TxnMessage& read) const {
 }
 
 std::vector<LocalReads::Read> LocalReads::ReadsOf(const Session& reader,
-                                                  const TxnMessage& read) const {
+                                                  const CallMessage& read) const {
   const bool is_queue = reader.transaction != nullptr;
   std::vector<Read> reads;
   reads.reserve(read.steps.size());
@@ -62,7 +62,7 @@ bool LocalReads::FindCurrent(const Session& reader, const std::vector<Read>& rea
   return std::ranges::all_of(reads, add) && FindEntries(reader.db);
 }
 
-void LocalReads::Answer(const TxnMessage& read) {
+void LocalReads::Answer(const CallMessage& read) {
   if (read.steps.empty() || read.steps[0].args.empty()) return;
   const Step& step = read.steps[0];
   const MonoUs now = state_->parts.now();
@@ -76,23 +76,24 @@ void LocalReads::Answer(const TxnMessage& read) {
     reader.transaction->executing = true;
   }
   const std::vector<Read> reads = ReadsOf(reader, read);
-  TxnMessage answer{.kind = TxnMessage::Kind::kReadAnswer, .id = read.id, .serial = read.serial};
+  CallMessage answer{.kind = CallMessage::Kind::kReadAnswer, .id = read.id, .serial = read.serial};
   if (step.number != 0 && state_->parts.live->copy_lease_reads_per_s > 0 &&
       state_->parts.options->reads_by_lease)
     shared_->wanted_until_us = now.value() + kLeasesWantedUs;
   const PauseState& pause = state_->parts.shard->pause();
   if (reads.empty() || step.db.value() >= DatabasesOfNode(state_->parts.options->command) ||
       (pause.mode == PauseMode::kAll && pause.ActiveAt(state_->parts.shard->now()))) {
-    answer.verdict = TxnMessage::Verdict::kLost;
+    answer.verdict = CallMessage::Verdict::kLost;
   } else if (!FindCurrent(reader, reads, now)) {
     // FindCurrent stops at the first key that has no source.
     const bool is_unleased = !keys_.empty() && !IsLeased(keys_.back().ref.partition, now) &&
                              !state_->GroupOf(keys_.back().ref.partition).leading;
-    answer.verdict = is_unleased ? TxnMessage::Verdict::kNotLeader : TxnMessage::Verdict::kConflict;
+    answer.verdict =
+        is_unleased ? CallMessage::Verdict::kNotLeader : CallMessage::Verdict::kConflict;
   } else {
     MonoUs changed_by(INT64_MIN);
     for (const Key& key : keys_) {
-      KeyAges& ages = state_->Of(key.ref.partition).reads->ages_;
+      KeyAges& ages = peers_.Of(key.ref.partition).ages_;
       ages.Keep(state_->groups.size(), now);
       changed_by = std::max(changed_by, ages.ChangedBy(key.ref));
       // Without a lease the answer waits until the group has confirmed its leader.
@@ -103,10 +104,10 @@ void LocalReads::Answer(const TxnMessage& read) {
     Open(reader.db, now);
     RunForOther(reader, reads, &answer);
   }
-  state_->txn_link->SendWhenKept(read.from, std::move(answer), TxnLink::IfLost::kEmptied);
+  link_->SendWhenKept(read.from, std::move(answer), CallLink::IfLost::kEmptied);
 }
 
-void LocalReads::RunForOther(Session& reader, const std::vector<Read>& reads, TxnMessage* answer) {
+void LocalReads::RunForOther(Session& reader, const std::vector<Read>& reads, CallMessage* answer) {
   // Hits and misses so far: a round may be repeated, and only the client's node knows the last.
   absl::InlinedVector<std::tuple<KeyspaceStats*, uint64_t, uint64_t>, 4> counted;
   for (const Key& key : keys_) {
@@ -126,7 +127,7 @@ void LocalReads::RunForOther(Session& reader, const std::vector<Read>& reads, Tx
                            services_, &none);
     read.command->handler(context, ArgCursor(read.argv, 1));
     if (reply.is_over_limit()) {
-      answer->verdict = TxnMessage::Verdict::kTooLarge;
+      answer->verdict = CallMessage::Verdict::kTooLarge;
       answer->answers.clear();
       break;
     }

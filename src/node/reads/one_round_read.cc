@@ -7,7 +7,6 @@
 #include "cluster/clock_rates.h"
 #include "command/pool/fill_read.h"
 #include "command/spec/key_extraction.h"
-#include "node/reads/local_reads.h"
 #include "node/wire/call_keys.h"
 #include "resp/reply_parts.h"
 #include "resp/resp_text.h"
@@ -30,29 +29,31 @@ bool MayReadInRounds(const ShardState& state) {
 
 }  // namespace
 
-bool OneRoundRead::Covers(const ShardState& state, const Session& client, const Command& command) {
-  return IsSplitByKey(command) && state.reads->Covers(client, command) && MayReadInRounds(state);
+bool OneRoundRead::Covers(const LocalReads& reads, const Session& client, const Command& command) {
+  return IsSplitByKey(command) && reads.Covers(client, command) &&
+         MayReadInRounds(reads.link().state());
 }
 
-bool OneRoundRead::CoversQueue(const ShardState& state, const Session& client) {
+bool OneRoundRead::CoversQueue(const LocalReads& reads, const Session& client) {
   const Transaction& queue = *client.transaction;
   for (size_t i = 0; i < queue.size(); ++i) {
     if (!queue.command(i).has_one_key) return false;
   }
-  return queue.size() > 0 && state.reads->CoversQueue(client) && MayReadInRounds(state);
+  return queue.size() > 0 && reads.CoversQueue(client) && MayReadInRounds(reads.link().state());
 }
 
-OneRoundRead::OneRoundRead(TxnLink* link, TxnId id, const Session& client, const Words* args)
-    : link_(link),
+OneRoundRead::OneRoundRead(LocalReads* reads, TxnId id, const Session& client, const Words* args)
+    : reads_(reads),
+      link_(&reads->link()),
       id_(id),
       blank_{.db = client.db,
              .protocol = static_cast<uint8_t>(client.protocol),
              .no_touch = client.no_touch},
       args_(args) {}
 
-OneRoundRead::OneRoundRead(TxnLink* link, TxnId id, const Session& client,
+OneRoundRead::OneRoundRead(LocalReads* reads, TxnId id, const Session& client,
                            std::vector<Queued> queue)
-    : OneRoundRead(link, id, client, nullptr) {
+    : OneRoundRead(reads, id, client, nullptr) {
   queue_ = std::move(queue);
   blank_.is_nested = true;
 }
@@ -81,14 +82,13 @@ OneRoundRead::Part* OneRoundRead::PartFor(const KeyRef& key, MonoUs now) {
   const ShardState& state = link_->state();
   const bool is_first = round_count_ == 1;
   const bool is_here =
-      is_first ? state.reads->MayAnswer(key, now) : state.GroupOf(key.partition).leading.load();
+      is_first ? reads_->MayAnswer(key, now) : state.GroupOf(key.partition).leading.load();
   if (!is_here && !state.PrimaryElsewhere(key.partition)) return nullptr;
   const uint16_t place = is_here ? ClusterMap::kNobody : state.PrimaryOf(key.partition);
   if (const auto part = std::ranges::find(parts_, place, &Part::place); part != parts_.end())
     return &*part;
   // A node that is asked anyway may have a copy. But a key that is not current at this node's is not there either.
-  if (!is_here && is_first && state.reads->MayAskCopies(now) &&
-      !state.reads->IsLeased(key.partition, now)) {
+  if (!is_here && is_first && reads_->MayAskCopies(now) && !reads_->IsLeased(key.partition, now)) {
     for (const uint16_t replica : state.cluster_map.replicas[key.partition.value()]) {
       const auto part = std::ranges::find(parts_, replica, &Part::place);
       if (part == parts_.end() || state.cluster_map.nodes[replica].distance_us > 0 ||
@@ -123,7 +123,7 @@ bool OneRoundRead::BeginRound(MonoUs now) {
   fill_note_.awaited = 0;
   for (size_t i = 0; i < parts_.size(); ++i) {
     Part& part = parts_[i];
-    TxnMessage read{.kind = TxnMessage::Kind::kRead, .id = id_, .serial = first_serial_ + i};
+    CallMessage read{.kind = CallMessage::Kind::kRead, .id = id_, .serial = first_serial_ + i};
     read.steps = std::move(part.steps);
     read.steps[0].number = part.asks_copies ? 1 : 0;
     const ShardAddress to = part.place == ClusterMap::kNobody
@@ -136,8 +136,8 @@ bool OneRoundRead::BeginRound(MonoUs now) {
   return true;
 }
 
-void OneRoundRead::Receive(TxnMessage&& answer) {
-  using enum TxnMessage::Verdict;
+void OneRoundRead::Receive(CallMessage&& answer) {
+  using enum CallMessage::Verdict;
   const uint64_t index = answer.serial - first_serial_;
   if (answer.id != id_ || index >= parts_.size() || parts_[index].replies.has_value()) return;
   const MonoUs now = link_->now();
@@ -153,7 +153,7 @@ void OneRoundRead::Receive(TxnMessage&& answer) {
   }
   hit_count_ += std::min<uint64_t>(answer.hit_count, parts_[index].key_count);
   has_failed_ |= answer.verdict == kLost || answer.verdict == kTooLarge;
-  if (answer.verdict == kNotLeader) link_->state().reads->NoteUnleased(now);
+  if (answer.verdict == kNotLeader) reads_->NoteUnleased(now);
   const auto age_us = static_cast<int64_t>(std::min<uint64_t>(answer.age_us, INT32_MAX));
   // A single node has read at one instant anyway.
   const bool held_at_start = parts_.size() == 1 || LeastLocalUs(age_us) > now - began_at_ + 1;

@@ -8,27 +8,27 @@
 #include <string>
 #include <vector>
 
-#include "node/shard/txn_link.h"
+#include "node/reads/local_reads.h"
 
 namespace torc::cluster {
 
 class OneRoundRead {
  public:
-  static bool Covers(const ShardState& state, const Session& client, const Command& command);
+  static bool Covers(const LocalReads& reads, const Session& client, const Command& command);
 
   // The same for the client's queue.
-  static bool CoversQueue(const ShardState& state, const Session& client);
+  static bool CoversQueue(const LocalReads& reads, const Session& client);
 
-  // For a command that it Covers. `link` and `args` must outlive it.
-  OneRoundRead(TxnLink* link, TxnId id, const Session& client, const Words* args);
+  // For a command that it Covers. `reads` and `args` must outlive it.
+  OneRoundRead(LocalReads* reads, TxnId id, const Session& client, const Words* args);
   // Likewise, for the commands of a queue.
   struct Queued {
     const Command* command;
     const Words* args;
   };
-  OneRoundRead(TxnLink* link, TxnId id, const Session& client, std::vector<Queued> queue);
+  OneRoundRead(LocalReads* reads, TxnId id, const Session& client, std::vector<Queued> queue);
 
-  void Receive(TxnMessage&& answer);
+  void Receive(CallMessage&& answer);
   // kFailed: the keys change too often, or a node cannot answer. The command has to take locks.
   enum class Progress : uint8_t { kWaits, kDone, kFailed };
   Progress Advance(MonoUs now);
@@ -58,7 +58,8 @@ class OneRoundRead {
   const std::string& KeyAt(size_t index) const;
   void AddKeyTo(Part* part, size_t index) const;
 
-  TxnLink* link_;
+  LocalReads* reads_;
+  CallLink* link_;
   TxnId id_;
   Step blank_;         // the client's settings
   const Words* args_;  // null for a queue

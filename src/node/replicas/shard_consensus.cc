@@ -26,7 +26,7 @@ bool IsOfReplication(const RaftMessage& message) {
 }
 
 bool IsNote(const ToConsensus& message) {
-  return message.kind == ToConsensus::Kind::kTxn || message.kind == ToConsensus::Kind::kPublish ||
+  return message.kind == ToConsensus::Kind::kCall || message.kind == ToConsensus::Kind::kPublish ||
          message.kind == ToConsensus::Kind::kCheckCopy ||
          message.kind == ToConsensus::Kind::kDigest;
 }
@@ -59,7 +59,7 @@ Status ShardConsensus::OpenStreams(const FrameIdentity& identity) {
   if (!streams.ok()) return streams.status();
   streams_ = std::move(streams).value();
   outbox_ = std::make_unique<ShardOutbox>(streams_.get());
-  txn_streams_ = std::make_unique<TxnStreams>(outbox_.get());
+  call_streams_ = std::make_unique<CallStreams>(outbox_.get());
   vnode_writer_ = std::make_unique<VnodeWriter>(context_, outbox_.get(), shard_);
   output_.message_sink = outbox_.get();
   if (!IsPlanted(DriverBug::kLogHeldBack)) output_.entry_sink = &entries_;
@@ -156,7 +156,7 @@ void ShardConsensus::ReleaseSpareRoom() {
   taken_.ReleaseRoom();
   entries_.ReleaseRoom();
   outbox_->ReleaseRoom();
-  txn_streams_->ReleaseRoom(context_->Mono());
+  call_streams_->ReleaseRoom(context_->Mono());
   streams_->ReleaseRoom();
   notes_.ReleaseRoom();
   ReleaseRoom(&new_notes_);
@@ -187,8 +187,8 @@ void ShardConsensus::NoteHeard(NodeId from, size_t payload_bytes) {
 
 void ShardConsensus::OnBatch(NodeId from, std::string_view payload) {
   NoteHeard(from, payload.size());
-  if (payload.starts_with(TxnStreams::kStreamMark))
-    return TxnStreams::Receive(from, payload, &context_->messages[shard_]);
+  if (payload.starts_with(CallStreams::kStreamMark))
+    return CallStreams::Receive(from, payload, &context_->messages[shard_]);
   if (payload.starts_with(VnodeWriter::kStreamMark))
     return context_->available->Receive(from, payload.substr(VnodeWriter::kStreamMark.size()),
                                         caller_);
@@ -240,7 +240,7 @@ void ShardConsensus::TakeProposals() {
       if (Replica* const replica = groups_->Handle(message, now, &output_))
         touched_.push_back(replica);
     } else if (message.may_stream && context_->cluster_map.Has(kFeatureShardCalls) &&
-               txn_streams_->Add(message, now)) {
+               call_streams_->Add(message, now)) {
       has_streamed = true;
     } else if (IsNote(message)) {
       new_notes_.push_back(std::move(message));
@@ -252,7 +252,7 @@ void ShardConsensus::TakeProposals() {
   // The first Flush of a replica sends all its entries in one message; a second finds nothing to do.
   for (Replica* replica : touched_) replica->Flush(now, &output_);
   touched_.clear();
-  if (has_streamed) txn_streams_->Flush();
+  if (has_streamed) call_streams_->Flush();
   if (!new_notes_.empty() && notes_.Put(&new_notes_)) context_->host->Wake();
 }
 

@@ -23,9 +23,9 @@
 #include "node/driver/driver_context.h"
 #include "node/driver/group_driver.h"
 #include "node/driver/incoming_messages.h"
+#include "node/replicas/call_streams.h"
 #include "node/replicas/driver_lock.h"
 #include "node/replicas/shard_outbox.h"
-#include "node/replicas/txn_streams.h"
 #include "node/replicas/vnode_writer.h"
 #include "wal/entry_batch.h"
 
@@ -123,7 +123,7 @@ class ShardConsensus final : public ShardDriver, private ShardStreamsHandler {
   std::unique_ptr<SecretAuthenticator> authenticator_;  // null: there is no secret
   std::unique_ptr<ShardStreams> streams_;
   std::unique_ptr<ShardOutbox> outbox_;
-  std::unique_ptr<TxnStreams> txn_streams_;
+  std::unique_ptr<CallStreams> call_streams_;
   std::unique_ptr<VnodeWriter> vnode_writer_;
   size_t caller_ = AvailableNode::kNoShard;  // shard_, while its own thread makes the turn
   EntryBatch entries_;

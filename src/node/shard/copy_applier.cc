@@ -26,7 +26,6 @@ constexpr size_t kReplayedBytesMax = size_t{64} << 10;
 
 CopyApplier::CopyApplier(ShardState* state) : state_(state) {
   state_->copy_shard->Welcome(replay_session_, ClientId(0));
-  state_->applier = this;
   replay_session_.internal = true;
   replay_session_.standalone = true;  // MOVE and COPY reach all of its databases
   replay_session_.cluster = std::make_unique<ClusterSession>(0, 0);  // marks it as a copy's session
@@ -187,7 +186,7 @@ bool CopyApplier::HoldsUp(const ToShard& message) const {
     return waiting_.size() >= kWaitingMax || waiting_bytes_ >= kWaitingBytesMax ||
            state_->copies().tier()->reads().is_crowded();
   }
-  if (message.kind == ToShard::Kind::kTxn || message.kind == ToShard::Kind::kLogged) return false;
+  if (message.kind == ToShard::Kind::kCall || message.kind == ToShard::Kind::kLogged) return false;
   return message.kind == ToShard::Kind::kCheckpoint ||
          waiting_counts_[message.partition.value()] > 0;
 }

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "node/wire/txn_message.h"
+#include "node/wire/call_message.h"
 #include "store/locked_keys.h"
 
 namespace torc::cluster {

@@ -149,7 +149,7 @@ Route ShardAvailable::Judge(Session& session, const Command& command, Argv argv,
   if (!mode) return JudgeAcrossSlots(session, command, argv, true);
   // A visitor's shard has taken the key for a strong one.
   if (mode == KeyMode::kChanging || session.visiting) return Route::Refused(kModeChanges);
-  state_.slot = kNoSlot;
+  state_.running.slot = kNoSlot;
   if (session.transaction != nullptr) return Route::Refused(kAvailableInTransaction);
   const AvailableSpec* const how = state_.parts.available->FormOf(command).how;
   if (how == nullptr)
@@ -159,7 +159,7 @@ Route ShardAvailable::Judge(Session& session, const Command& command, Argv argv,
   if (cluster_map_.primaries.empty()) return Route::RefusedForNow(errors::kClusterDown);
   if (!cluster_map_.Has(kFeatureVnodes) && IncrementsReal(*how, argv))
     return Refuse(command, " works on available keys once all nodes run this release");
-  Route route = SlotOfCall(command, argv, hint, &state_.slot)
+  Route route = SlotOfCall(command, argv, hint, &state_.running.slot)
                     ? JudgeAvailable(session, command, argv)
                     : JudgeAcrossSlots(session, command, argv, false);
   if (route.kind == Route::Kind::kAvailable) route = JudgeAtShard(session.db, command, argv);
@@ -172,8 +172,8 @@ Route ShardAvailable::Judge(Session& session, const Command& command, Argv argv,
 // The policy may have changed while it was on its way.
 Route ShardAvailable::JudgeVisitor(const Session& session, const Command& command, Argv argv,
                                    const KeyRef& hint) {
-  state_.slot = kNoSlot;
-  SlotOfCall(command, argv, hint, &state_.slot);
+  state_.running.slot = kNoSlot;
+  SlotOfCall(command, argv, hint, &state_.running.slot);
   vnode().FollowOrders();
   if (ModeOfCall(vnode_->values().keyspace().pools().rules(), session.db, command, argv, hint) !=
       KeyMode::kAvailable)
@@ -215,7 +215,7 @@ Route ShardAvailable::Refuse(const Command& command, std::string_view why) {
 }
 
 Route ShardAvailable::JudgeAvailable(Session& session, const Command& command, Argv argv) {
-  const int slot = state_.slot;
+  const int slot = state_.running.slot;
   if (state_.parts.available->is_broken()) return SendToPrimary(cluster_map_, slot);
   const bool reads_several = ReadsSeveral(session, command);
   // The node that a command is forwarded to would not know how many copies are wanted.
@@ -243,7 +243,7 @@ Route ShardAvailable::JudgeAcrossSlots(Session& session, const Command& command,
     return reads_several ? Route::Refused(kMixed) : Route{.kind = Route::Kind::kCoordinated};
   if (reads_several && !fetches_.HasFetched(session, command, argv))
     return Route::Parked(WaitCause::kCopies);
-  const ShardState& first = state_.Of(state_.PartitionOfSlot(state_.slot));
+  const ShardState& first = state_.Of(state_.PartitionOfSlot(state_.running.slot));
   const auto is_elsewhere = [&](const CallKey& key) {
     const int slot = KeySlot(key.text).value();
     return &state_.Of(state_.PartitionOfSlot(slot)) != &first ||
@@ -283,7 +283,7 @@ ColdReads::Need ShardAvailable::NeedOf(DbIndex db, const Command& command, Argv 
 }
 
 Route ShardAvailable::JudgeAtShard(DbIndex db, const Command& command, Argv argv) {
-  const PartitionId partition = state_.PartitionOfSlot(state_.slot);
+  const PartitionId partition = state_.PartitionOfSlot(state_.running.slot);
   ShardAvailable& owner = state_.Of(partition).available;
   if (owner.moving_ == partition.value()) return Route::Parked(WaitCause::kAvailable);
   const ColdReads::Need need =
@@ -315,7 +315,7 @@ std::optional<uint16_t> ShardAvailable::OwnerElsewhere(int slot) const {
 // --- Running it
 
 void ShardAvailable::Run(CommandContext& context) {
-  const PartitionId partition = state_.PartitionOfSlot(state_.slot);
+  const PartitionId partition = state_.PartitionOfSlot(state_.running.slot);
   TORC_CHECK(state_.Holds(partition), "a command runs with the shard of its keys");
   ShardAvailable& owner = state_.Of(partition).available;
   AvailableValues& values = owner.vnode().values();
@@ -349,9 +349,10 @@ std::string ShardAvailable::Serve(const Step& step) {
   if (const Route route = JudgeMemory(*command); route.kind == Route::Kind::kRefused)
     return EncodedError(route.error);
   const std::vector<CallKey> keys = KeysOfCall(*command, step.db, argv);
-  state_.slot = KeySlot(keys[0].text).value();
+  state_.running.slot = KeySlot(keys[0].text).value();
   const auto is_apart = [this](const CallKey& key) {
-    return state_.PartitionOfSlot(KeySlot(key.text).value()) != state_.PartitionOfSlot(state_.slot);
+    return state_.PartitionOfSlot(KeySlot(key.text).value()) !=
+           state_.PartitionOfSlot(state_.running.slot);
   };
   if (std::ranges::any_of(keys, is_apart)) return EncodedError(errors::kCrossSlot);
   // It stands in for the client, whose rights were checked where it is connected.

@@ -17,7 +17,7 @@
 #include "node/available/vnode.h"
 #include "node/shard/copy_fetches.h"
 #include "node/shard/group_tail.h"
-#include "node/wire/txn_message.h"
+#include "node/wire/call_message.h"
 
 namespace torc::cluster {
 

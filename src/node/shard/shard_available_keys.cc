@@ -6,7 +6,6 @@
 
 #include "base/log.h"
 #include "node/available/available_node.h"
-#include "node/shard/remote_listeners.h"
 #include "node/shard/shard_available.h"
 #include "node/shard/shard_state.h"
 
@@ -131,7 +130,7 @@ bool ShardAvailable::Evict(uint64_t score_min) {
 bool HasKeyListeners(const ShardState& state) {
   return state.parts.options->notifications.any() ||
          state.parts.shard->services().process->tracking->client_count() > 0 ||
-         (state.listeners != nullptr && state.listeners->wants_keys());
+         state.parts.shared_state->has_key_listeners;
 }
 
 void ShardAvailable::Emit(KeyEvents events, ClientId client) {

@@ -137,10 +137,9 @@ void ShardMetadata::FollowText(const SharedChange& change, When when) {
   const MonoUs now = state_->parts.now();
   if (now >= tidy_at_) {
     tidy_at_ = now + kJustUs;
-    std::erase_if(state_->followed_texts,
-                  [now](const auto& text) { return text.second + kJustUs < now; });
+    std::erase_if(followed_texts_, [now](const auto& text) { return text.second + kJustUs < now; });
   }
-  state_->followed_texts[change.name] = now;
+  followed_texts_[change.name] = now;
   const std::string_view reply = session.replies.bytes().view();
   if (StartsWith(reply, "-") && change.text.has_value()) {
     Log(LogLevel::kWarning,
@@ -162,7 +161,7 @@ void ShardMetadata::GrantLock(size_t shard, uint64_t ticket) {
 }
 
 bool ShardMetadata::HasJustFollowed(ClusterText kind, std::string_view name) const {
-  const auto& followed = state_->shards.front()->followed_texts;
+  const auto& followed = peers_.first().followed_texts_;
   const auto found = followed.find(std::string(PrefixOf(kind)) + std::string(name));
   return found != followed.end() && state_->parts.now() < found->second + kJustUs;
 }

@@ -13,13 +13,14 @@
 #include <string_view>
 #include <vector>
 
-#include "node/shard/shard_state.h"
+#include "node/shard/peers.h"
 
 namespace torc::cluster {
 
 class ShardMetadata {
  public:
   explicit ShardMetadata(ShardState* state) : state_(state) {}
+  Peers<ShardMetadata>& peers() { return peers_; }
 
   // These implement the calls of ClusterInterface with the same names.
   std::string_view RefusalOfText(std::string_view name, size_t bytes) const;
@@ -51,12 +52,14 @@ class ShardMetadata {
   void FollowPools(std::string_view text);
 
   ShardState* state_;
+  Peers<ShardMetadata> peers_{state_, this};
   std::vector<UnitNumber> shared_;
   std::map<UnitNumber, Pending> pending_;
-  MonoUs tidy_at_{INT64_MIN};  // when to prune ShardState::followed_texts next
+  MonoUs tidy_at_{INT64_MIN};  // when to prune followed_texts_ next
   bool follows_text_ = false;
   // Of the first shard.
-  std::string cluster_pools_;  // as last heard
+  std::map<std::string, MonoUs, std::less<>> followed_texts_;  // that other nodes changed recently
+  std::string cluster_pools_;                                  // as last heard
   bool has_shared_pool_lines_ = false;
   std::optional<UnitNumber> pool_lines_change_;  // while it is being committed
 };

@@ -6,7 +6,6 @@
 
 #include <atomic>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -23,8 +22,6 @@
 #include "node/shard/lock_table.h"
 #include "node/shard/metadata_hold.h"
 #include "node/shard/paused_partitions.h"
-#include "node/shard/pending_events.h"
-#include "node/shard/refused_rounds.h"
 #include "node/shard/shard_available.h"
 #include "node/shard/shard_checkpoint.h"
 #include "node/shard/touched_partitions.h"
@@ -39,12 +36,6 @@
 namespace torc::cluster {
 
 class AvailableNode;
-class CopyApplier;
-class LocalReads;
-class Receipts;
-class RemoteListeners;
-class TxnCoordinator;
-class TxnLink;
 
 struct ShardGroupsParts {
   Shard* shard = nullptr;
@@ -91,6 +82,14 @@ struct LocalGroup {
   void ForgetHandedInterests() {
     if (!handed_interests.empty()) std::string().swap(handed_interests);
   }
+};
+
+// What routing has found out about the command that runs, and what it has changed.
+struct RunningCommand {
+  int slot = kNoSlot;                             // also covers the calls of its script
+  WriteCopies write_copies = WriteCopies::kMost;  // as its client has asked
+  PartitionId last_changed;
+  std::optional<PartitionId> flushed_alone;  // a flush is limited to this partition
 };
 
 struct ShardState {
@@ -152,36 +151,17 @@ struct ShardState {
   bool release = false;  // this turn has met or failed a ticket
   UndoLog undo;
   TouchedPartitions touched{groups.size()};  // since the last EndRun
-  bool has_early_read = false;         // likewise: a read does not wait for its partition's tail
-  std::vector<PartitionId> unsettled;  // may have units that are not committed
+  std::vector<PartitionId> unsettled;        // may have units that are not committed
   PausedPartitions paused{groups.size()};
   LockTable locks{groups.size(), &parts.shard->keyspace().locks()};
-  PendingEvents events;
-  CopyApplier* applier = nullptr;
-  LocalReads* reads = nullptr;
-  TxnCoordinator* coordinator = nullptr;
-  TxnLink* txn_link = nullptr;
-  Receipts* receipts = nullptr;
-  RemoteListeners* listeners = nullptr;
-  size_t blocked_standalone_count = 0;  // of its own clients
   ClusterMap cluster_map;
   // Counts the cluster maps that had slots. Other shards read it.
   std::atomic<uint64_t> cluster_map_count = 0;
   // Counts changes in who leads what. Across one, two commands for a key may take different ways.
   uint64_t role_changes = 0;
-  RefusedRounds refused;
-  RefusedRounds available_refused;  // apart, because available keys do not wait for strong ones
-  RefusedRounds stamped;            // those that have written here since a term last ended
   ShardAvailable available{this, &cluster_map};
   MetadataHold metadata_hold{&outgoing};
-  // Users and libraries that other nodes changed recently. Only the first shard's map is used.
-  std::map<std::string, MonoUs, std::less<>> followed_texts;
-
-  // The state of the command that is running.
-  int slot = kNoSlot;                             // also covers the calls of its script
-  WriteCopies write_copies = WriteCopies::kMost;  // as its client has asked
-  PartitionId last_changed;
-  std::optional<PartitionId> flushed_alone;  // a flush is limited to this partition
+  RunningCommand running;
 };
 
 }  // namespace torc::cluster

@@ -22,6 +22,10 @@ class TouchedPartitions {
   const std::vector<PartitionId>& list() const { return list_; }
   WriteCopies awaited(PartitionId partition) const { return awaited_[partition.value()]; }
 
+  // A read of the run does not wait for its partition's tail.
+  bool has_early_read() const { return has_early_read_; }
+  void set_has_early_read(bool has) { has_early_read_ = has; }
+
   template <typename Predicate>
   void EraseIf(const Predicate& is_done) {
     std::erase_if(list_, [&](PartitionId partition) {
@@ -46,6 +50,7 @@ class TouchedPartitions {
 
   std::vector<PartitionId> list_;
   std::vector<WriteCopies> awaited_;  // by partition
+  bool has_early_read_ = false;
 };
 
 }  // namespace torc::cluster

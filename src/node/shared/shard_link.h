@@ -92,7 +92,7 @@ struct ToShard {
     kFlush,      // term, number, db: another node's client flushes the partition (remote_flushes.h)
     kFlushDone,  // a RemoteFlush is done
     kMoveToShard,  // number: the shard that is to have the partition (groups/thread_moves.h)
-    kTxn,          // number: the sending node; payloads: its messages (wire/txn_message.h)
+    kCall,         // number: the sending node; payloads: its messages (wire/call_message.h)
     kLeased,  // number: see SharedLeases. A copy lease begins: each entry is kLogged before its kApply
     kLogged,  // number: likewise; unit, index: an entry that may be committed at any moment
   };
@@ -126,7 +126,7 @@ struct ToConsensus {
     kRead,      // term, number: confirm that this node is still the leader
     kAwaitAll,  // term, number: report when all reachable copies have this unit
     kPublish,   // payload: EncodeMessage
-    kTxn,       // number: the target node; term: its shard; payload: a transaction message
+    kCall,      // number: the target node; term: its shard; payload: a transaction message
     kPaused,    // term; number: of the kPause
     kStopped,
     kSaveBegan,        // number: of the request; the snapshot has the units before this message
@@ -154,7 +154,7 @@ struct ToConsensus {
   std::unique_ptr<PartitionState> state{};
   std::shared_ptr<RemoteFlush> flush{};
   std::unique_ptr<UncutValue> uncut{};
-  bool may_stream = false;  // kTxn: see MayStream
+  bool may_stream = false;  // kCall: see MayStream
 };
 
 // Reused vectors keep the capacity of their largest burst, so it is released at this interval.
@@ -168,7 +168,7 @@ void ReleaseRoom(std::vector<Item>* items) {
 template <typename Message>
 bool IsAnyAbout(std::span<const Message> messages, PartitionId partition) {
   return std::ranges::any_of(messages, [=](const Message& message) {
-    return message.partition == partition && message.kind != Message::Kind::kTxn;
+    return message.partition == partition && message.kind != Message::Kind::kCall;
   });
 }
 

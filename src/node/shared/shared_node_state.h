@@ -94,6 +94,8 @@ class SharedNodeState {
   std::atomic<int64_t> leases_keys_from_us = INT64_MIN;  // see KeyLeases::Suspend
   std::atomic<uint64_t> transactions = 0;
   std::atomic<uint64_t> transactions_batched = 0;
+  std::atomic<uint64_t> blocked_standalone_clients = 0;  // whose coordinated commands wait for keys
+  std::atomic<bool> has_key_listeners = false;  // a node wants to hear of the keys that change here
   std::atomic<uint64_t> transaction_conflicts = 0;
   std::atomic<uint64_t> transaction_retries = 0;
   std::atomic<uint64_t> lock_wait_us = 0;

@@ -15,7 +15,7 @@ KeyInterests::~KeyInterests() {
   if (!waiters_.empty()) state_->parts.shard->feed().Remove(this);
 }
 
-std::string KeyInterests::Run(const TxnMessage& request, const Step& step) {
+std::string KeyInterests::Run(const CallMessage& request, const Step& step) {
   if (step.args.empty() || keyspace().Ref(step.args[0]).partition != request.partition) return "0";
   const Name name{request.partition, {request.id.origin, step.number}};
   const Key key{step.db, step.args[0]};
@@ -51,7 +51,7 @@ KeyInterests::Waiter& KeyInterests::Enqueue(const Key& key, const Waiter& waiter
   return *wait->second;
 }
 
-bool KeyInterests::Await(const TxnMessage& request, const Step& step) {
+bool KeyInterests::Await(const CallMessage& request, const Step& step) {
   const Key key{step.db, step.args[0]};
   Waiter& waiter = Enqueue(key, {.name = {request.partition, {request.id.origin, step.number}},
                                  .client = request.from,
@@ -128,8 +128,8 @@ void KeyInterests::Refresh(PartitionId partition, TxnId id) {
 void KeyInterests::Wake(Waiter* waiter) {
   if (std::exchange(waiter->is_woken, true)) return;
   const auto& [partition, id] = waiter->name;
-  PostTxnMessage(state_, waiter->client,
-                 {.kind = TxnMessage::Kind::kWake, .id = id, .partition = partition});
+  PostCall(state_, waiter->client,
+           {.kind = CallMessage::Kind::kWake, .id = id, .partition = partition});
 }
 
 void KeyInterests::WakeFirstTaker(std::list<Waiter>* waiters) {
@@ -140,7 +140,7 @@ void KeyInterests::WakeFirstTaker(std::list<Waiter>* waiters) {
 }
 
 void KeyInterests::OnEffect(const Effect& effect) {
-  const std::optional<PartitionId> whole = state_->flushed_alone;
+  const std::optional<PartitionId> whole = state_->running.flushed_alone;
   if (whole.has_value() && !effect.args.empty() && IsOfWholePartition(effect.args[0]))
     WakeAll(*whole);
   for (const KeyEvent& event : effect.events) {

@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "node/shard/txn_link.h"
+#include "node/calls/call_link.h"
 
 namespace torc::cluster {
 
@@ -29,7 +29,7 @@ class KeyInterests final : private EffectSink {
 
   // A step of kWatch, kCheckWatch or kAwait of this request. Returns its answer: "0" if the watch
   // has failed, or if it is an earlier waiter's turn to take what is there; else "1".
-  std::string Run(const TxnMessage& request, const Step& step);
+  std::string Run(const CallMessage& request, const Step& step);
   void Refresh(PartitionId partition, TxnId id);
   void Drop(PartitionId partition, TxnId id);
   // Of the partition, encoded; empty if there are none.
@@ -68,7 +68,7 @@ class KeyInterests final : private EffectSink {
   // One that comes again keeps its place.
   Waiter& Enqueue(const Key& key, const Waiter& waiter);
   // Returns whether it may take what is there.
-  bool Await(const TxnMessage& request, const Step& step);
+  bool Await(const CallMessage& request, const Step& step);
   void Wake(Waiter* waiter);
   void WakeAll(PartitionId partition);
   // Which begins its turn.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "command/dispatch/routing.h"
 #include "command/pool/pool_writes.h"
 #include "command/tier/readiness.h"
 #include "command/tier/unread_keys.h"
@@ -37,8 +38,19 @@ bool GrowsFullPool(const ShardState& state, const Step& step) {
 
 }  // namespace
 
-Participant::Participant(TxnLink* link, Scratch* scratch)
-    : link_(link), scratch_(scratch), store_(&link->state()), interests_(&link->state()) {}
+Participant::Participant(CallLink* link, Scratch* scratch)
+    : link_(link), scratch_(scratch), store_(&link->state()), interests_(&link->state()) {
+  using enum CallMessage::Kind;
+  const auto receive = [this](CallMessage&& message) { Receive(std::move(message)); };
+  link->Serve({kRun, kKeep, kPrepare, kRelease, kForget, kRefresh, kDrop, kAsk, kApplied},
+              {.is_for_partition = true}, receive);
+  // A commit may concern clients of other shards: those that are blocked on a key, or have it in a cache.
+  const auto is_observed = [this](const CallMessage& /*commit*/) {
+    return AnybodyObserves(state().parts.shard->services());
+  };
+  link->Serve({kDecide, kCommit}, {.is_for_partition = true, .needs_all_shards = is_observed},
+              receive);
+}
 
 // A unit in the middle of a hand-over would end the term.
 bool Participant::Serves(PartitionId partition) const {
@@ -47,32 +59,32 @@ bool Participant::Serves(PartitionId partition) const {
 }
 
 // A majority at least: other partitions act on what this one says.
-WriteCopies Participant::CopiesOf(const TxnMessage& request) const {
+WriteCopies Participant::CopiesOf(const CallMessage& request) const {
   const bool is_configured = request.copies == WriteCopies::kConfigured;
   return std::max(is_configured ? *state().parts.write_copies : request.copies, WriteCopies::kMost);
 }
 
-TxnMessage Participant::AnswerTo(const TxnMessage& request, TxnMessage::Verdict verdict) {
-  return {.kind = TxnMessage::Kind::kAnswer,
+CallMessage Participant::AnswerTo(const CallMessage& request, CallMessage::Verdict verdict) {
+  return {.kind = CallMessage::Kind::kAnswer,
           .id = request.id,
           .partition = request.partition,
           .serial = request.serial,
           .verdict = verdict};
 }
 
-void Participant::Answer(const TxnMessage& request, TxnMessage::Verdict verdict) {
+void Participant::Answer(const CallMessage& request, CallMessage::Verdict verdict) {
   link_->Send(request.from, AnswerTo(request, verdict));
 }
 
-void Participant::AnswerWhenSafe(const TxnMessage& request, TxnMessage&& answer) {
+void Participant::AnswerWhenSafe(const CallMessage& request, CallMessage&& answer) {
   const bool writes =
-      request.kind != TxnMessage::Kind::kRun || request.then == TxnMessage::Then::kPrepare;
+      request.kind != CallMessage::Kind::kRun || request.then == CallMessage::Then::kPrepare;
   link_->SendWhenSafe(request.partition, writes ? CopiesOf(request) : WriteCopies::kMost,
                       request.from, std::move(answer));
 }
 
-void Participant::Receive(TxnMessage&& message) {
-  using Kind = TxnMessage::Kind;
+void Participant::Receive(CallMessage&& message) {
+  using Kind = CallMessage::Kind;
   const Kind kind = message.kind;
   if (kind == Kind::kKeep) return Keep(message);
   if (kind == Kind::kRefresh) return interests_.Refresh(message.partition, message.id);
@@ -81,10 +93,10 @@ void Participant::Receive(TxnMessage&& message) {
   if (kind == Kind::kForget || kind == Kind::kApplied) return NoteForDecision(message);
   if (!Serves(message.partition)) {
     if (kind != Kind::kAsk && kind != Kind::kCommit)
-      Answer(message, TxnMessage::Verdict::kNotLeader);
+      Answer(message, CallMessage::Verdict::kNotLeader);
     return;
   }
-  if (kind == Kind::kPrepare) return Prepare(message, AnswerTo(message, TxnMessage::Verdict::kOk));
+  if (kind == Kind::kPrepare) return Prepare(message, AnswerTo(message, CallMessage::Verdict::kOk));
   if (kind == Kind::kDecide) return Decide(message);
   if (kind == Kind::kCommit) return Commit(message);
   if (kind == Kind::kAsk) return AnswerAsk(message);
@@ -100,14 +112,14 @@ LockSet Participant::LockSetOf(const LockRequest& request) const {
   return locks;
 }
 
-void Participant::Enqueue(TxnMessage&& message) {
+void Participant::Enqueue(CallMessage&& message) {
   LockSet locks = LockSetOf(message.locks);
   const PartitionId partition = message.partition;
   queues_[partition].push_back({std::move(message), std::move(locks), link_->now() + kLockLeaseUs});
   changed_.insert(partition);
 }
 
-void Participant::Keep(const TxnMessage& message) {
+void Participant::Keep(const CallMessage& message) {
   const auto work_us = static_cast<int64_t>(std::min<uint64_t>(message.serial, kWorkUsMax));
   const MonoUs until = link_->now() + kLockLeaseUs + work_us;
   const auto hold = holds_.find({message.partition, message.id});
@@ -119,7 +131,7 @@ void Participant::Keep(const TxnMessage& message) {
     request.until = until;
     link_->Send(
         message.from,
-        {.kind = TxnMessage::Kind::kWaiting, .id = message.id, .partition = message.partition});
+        {.kind = CallMessage::Kind::kWaiting, .id = message.id, .partition = message.partition});
   }
 }
 
@@ -134,7 +146,7 @@ bool Participant::IsPaused(bool writes) const {
 }
 
 // Like a client's command it waits for room in the write window, and for the end of CLIENT PAUSE.
-bool Participant::MustHoldBack(const TxnMessage& request) {
+bool Participant::MustHoldBack(const CallMessage& request) {
   size_t growth_bytes = 0;
   for (const Step& step : request.steps) {
     if (!step.checks_memory) continue;
@@ -146,7 +158,7 @@ bool Participant::MustHoldBack(const TxnMessage& request) {
                   std::ranges::any_of(request.locks.keys, writes));
 }
 
-bool Participant::AwaitsTier(const TxnMessage& request) {
+bool Participant::AwaitsTier(const CallMessage& request) {
   const Keyspace& keyspace = state().parts.shard->keyspace();
   KeyspaceTier* const tier = keyspace.tier();
   if (tier == nullptr) return false;
@@ -181,16 +193,16 @@ void Participant::Grant(PartitionId partition) {
   if (queue.empty()) return;
   LockSet ahead;
   queue.mapped().remove_if([&](Request& request) {
-    const TxnMessage& message = request.message;
+    const CallMessage& message = request.message;
     const bool is_holder = holds_.contains({partition, message.id});
     if (!Serves(partition) || (!is_holder && !message.is_first)) {
       Answer(message,
-             Serves(partition) ? TxnMessage::Verdict::kLost : TxnMessage::Verdict::kNotLeader);
+             Serves(partition) ? CallMessage::Verdict::kLost : CallMessage::Verdict::kNotLeader);
       return true;
     }
     // Other secondaries may have their intents, and a backup waits until those are gone.
-    if (message.then == TxnMessage::Then::kPrepare && IsPaused(true)) {
-      Answer(message, TxnMessage::Verdict::kConflict);
+    if (message.then == CallMessage::Then::kPrepare && IsPaused(true)) {
+      Answer(message, CallMessage::Verdict::kConflict);
       return true;
     }
     if (AwaitsTier(message) || MustHoldBack(message)) return false;
@@ -209,7 +221,7 @@ void Participant::Grant(PartitionId partition) {
       ahead.Merge(request.locks);
       return false;
     }
-    Answer(message, TxnMessage::Verdict::kConflict);
+    Answer(message, CallMessage::Verdict::kConflict);
     return true;
   });
   if (!queue.mapped().empty()) queues_.insert(std::move(queue));
@@ -223,7 +235,7 @@ bool Participant::IsFull() {
   return is_full;
 }
 
-void Participant::Void(const TxnMessage& request, Hold* hold) {
+void Participant::Void(const CallMessage& request, Hold* hold) {
   if (request.voided.empty()) return;
   const std::set<uint64_t> voided(request.voided.begin(), request.voided.end());
   const auto is_void = [&](const PendingEffect& effect) { return voided.contains(effect.step); };
@@ -231,7 +243,7 @@ void Participant::Void(const TxnMessage& request, Hold* hold) {
 }
 
 // A locked key does not expire, so one that is past its time goes before it is locked.
-void Participant::ExpireKeysOf(const TxnMessage& request) {
+void Participant::ExpireKeysOf(const CallMessage& request) {
   Keyspace& keyspace = state().parts.shard->keyspace();
   const UnixMs now = state().parts.shard->now();
   for (const DbIndex db : keyspace.NonEmptyDatabases()) {
@@ -246,7 +258,7 @@ void Participant::ExpireKeysOf(const TxnMessage& request) {
   }
 }
 
-void Participant::Run(const TxnMessage& request, const LockSet& locks) {
+void Participant::Run(const CallMessage& request, const LockSet& locks) {
   const Name name{request.partition, request.id};
   const MonoUs now = link_->now();
   // Never earlier than what this shard has done before, which a time to live would show.
@@ -260,7 +272,7 @@ void Participant::Run(const TxnMessage& request, const LockSet& locks) {
   hold.asked.whole = std::max(hold.asked.whole, request.locks.whole);
   const LockSet& held = state().locks.Grant(request.partition, request.id, locks, now);
   const bool is_full = std::ranges::any_of(request.steps, &Step::checks_memory) && IsFull();
-  TxnMessage answer = AnswerTo(request, TxnMessage::Verdict::kOk);
+  CallMessage answer = AnswerTo(request, CallMessage::Verdict::kOk);
   size_t answer_bytes = 0;
   bool is_unreadable = false;
   if (!request.steps.empty()) {
@@ -279,7 +291,7 @@ void Participant::Run(const TxnMessage& request, const LockSet& locks) {
     }
   }
   if (answer_bytes > kTxnBytesMax || is_unreadable)
-    answer = AnswerTo(request, TxnMessage::Verdict::kTooLarge);
+    answer = AnswerTo(request, CallMessage::Verdict::kTooLarge);
   if (is_unreadable) answer.answers = {std::string(kUnreadableKeyError)};
   answer.has_effects = !hold.effects.empty();
   hold.has_read_tail |= !request.steps.empty() && MayReadTail(request);
@@ -290,16 +302,16 @@ void Participant::Run(const TxnMessage& request, const LockSet& locks) {
   EndRun(request, std::move(answer), awaits_commit);
 }
 
-bool Participant::MayReadTail(const TxnMessage& request) const {
+bool Participant::MayReadTail(const CallMessage& request) const {
   const GroupTail& tail = state().GroupOf(request.partition).tail;
   const auto is_in_tail = [&](const auto& lock) { return tail.MayHaveChanged(lock.first); };
   return !tail.empty() && (request.locks.whole != LockMode::kNone ||
                            std::ranges::any_of(request.locks.keys, is_in_tail));
 }
 
-void Participant::EndRun(const TxnMessage& request, TxnMessage&& answer, bool awaits_commit) {
-  using Then = TxnMessage::Then;
-  if (request.then == Then::kPrepare && answer.verdict == TxnMessage::Verdict::kOk) {
+void Participant::EndRun(const CallMessage& request, CallMessage&& answer, bool awaits_commit) {
+  using Then = CallMessage::Then;
+  if (request.then == Then::kPrepare && answer.verdict == CallMessage::Verdict::kOk) {
     changed_.insert(request.partition);  // it may give its locks up
     return Prepare(request, std::move(answer));
   }
@@ -348,8 +360,8 @@ void Participant::Follow(PartitionId partition) {
   auto queue = queues_.extract(partition);
   if (queue.empty()) return;
   for (const Request& request : queue.mapped()) {
-    PostTxnMessage(&state(), request.message.from,
-                   AnswerTo(request.message, TxnMessage::Verdict::kNotLeader));
+    PostCall(&state(), request.message.from,
+             AnswerTo(request.message, CallMessage::Verdict::kNotLeader));
   }
 }
 
@@ -364,7 +376,7 @@ void Participant::Look() {
       silent.push_back(name);
     } else {
       hold.due = now + kInDoubtUs;
-      link_->SendToLeader({.kind = TxnMessage::Kind::kAsk,
+      link_->SendToLeader({.kind = CallMessage::Kind::kAsk,
                            .id = name.second,
                            .partition = *hold.primary,
                            .other = name.first});

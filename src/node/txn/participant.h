@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "node/shard/txn_link.h"
+#include "node/calls/call_link.h"
 #include "node/txn/key_interests.h"
 #include "node/txn/trial.h"
 #include "node/txn/txn_store.h"
@@ -21,7 +21,7 @@ namespace torc::cluster {
 class Participant {
  public:
   // Both must outlive it.
-  Participant(TxnLink* link, Scratch* scratch);
+  Participant(CallLink* link, Scratch* scratch);
 
   // The shard leads the partition now: its intents get their locks back, its decisions are sent on.
   void Lead(PartitionId partition);
@@ -29,7 +29,7 @@ class Participant {
   void HandOver(PartitionId partition);
   void Follow(PartitionId partition);
 
-  void Receive(TxnMessage&& message);
+  void Receive(CallMessage&& message);
   // Lets requests run that need wait no longer.
   void GrantWaiting();
   // For LocalGroup::handed_interests.
@@ -64,7 +64,7 @@ class Participant {
     bool has_read_tail = false;
   };
   struct Request {
-    TxnMessage message;
+    CallMessage message;
     LockSet locks;
     MonoUs until;
     std::optional<MonoUs> waits_since{};  // for a lock
@@ -78,29 +78,29 @@ class Participant {
   };
 
   ShardState& state() const { return link_->state(); }
-  WriteCopies CopiesOf(const TxnMessage& request) const;
-  void Answer(const TxnMessage& request, TxnMessage::Verdict verdict);
-  void AnswerWhenSafe(const TxnMessage& request, TxnMessage&& answer);
-  static TxnMessage AnswerTo(const TxnMessage& request, TxnMessage::Verdict verdict);
+  WriteCopies CopiesOf(const CallMessage& request) const;
+  void Answer(const CallMessage& request, CallMessage::Verdict verdict);
+  void AnswerWhenSafe(const CallMessage& request, CallMessage&& answer);
+  static CallMessage AnswerTo(const CallMessage& request, CallMessage::Verdict verdict);
 
   LockSet LockSetOf(const LockRequest& request) const;
-  void Enqueue(TxnMessage&& message);
-  void Keep(const TxnMessage& message);
+  void Enqueue(CallMessage&& message);
+  void Keep(const CallMessage& message);
   void Grant(PartitionId partition);
   bool IsPaused(bool writes) const;
-  bool MustHoldBack(const TxnMessage& request);
+  bool MustHoldBack(const CallMessage& request);
   // Begins to read what the request needs of the disk tier.
-  bool AwaitsTier(const TxnMessage& request);
+  bool AwaitsTier(const CallMessage& request);
   bool IsFull();
-  void ExpireKeysOf(const TxnMessage& request);
-  void Run(const TxnMessage& request, const LockSet& locks);
+  void ExpireKeysOf(const CallMessage& request);
+  void Run(const CallMessage& request, const LockSet& locks);
   // Whether an uncommitted unit may have changed what the request locks.
-  bool MayReadTail(const TxnMessage& request) const;
-  void EndRun(const TxnMessage& request, TxnMessage&& answer, bool awaits_commit);
+  bool MayReadTail(const CallMessage& request) const;
+  void EndRun(const CallMessage& request, CallMessage&& answer, bool awaits_commit);
   // Gives up the transaction's locks and requests in the partition.
   void Unlock(const Name& name);
   void EraseHold(const Name& name);
-  static void Void(const TxnMessage& request, Hold* hold);
+  static void Void(const CallMessage& request, Hold* hold);
 
   // --- participant_commit.cc
   static std::vector<KeptEffect> TakeEffects(Hold* hold);
@@ -108,14 +108,14 @@ class Participant {
   // Shared locks on what the transaction has locked here and does not change.
   LockRequest TakeReads(Hold* hold) const;
   // `answer`: what it says if all goes well.
-  void Prepare(const TxnMessage& request, TxnMessage answer);
-  void Decide(const TxnMessage& request);
-  void Commit(const TxnMessage& message);
-  void Abort(const TxnMessage& message);
-  void AnswerAsk(const TxnMessage& message);
-  void NoteForDecision(const TxnMessage& message);
+  void Prepare(const CallMessage& request, CallMessage answer);
+  void Decide(const CallMessage& request);
+  void Commit(const CallMessage& message);
+  void Abort(const CallMessage& message);
+  void AnswerAsk(const CallMessage& message);
+  void NoteForDecision(const CallMessage& message);
   void AddDecision(PartitionId partition, const TxnRecord& record);
-  static TxnMessage CommitFor(PartitionId secondary, const Name& name, const Decision& decision);
+  static CallMessage CommitFor(PartitionId secondary, const Name& name, const Decision& decision);
   void SendCommits(const Name& name, Decision* decision);
   // Serves clients that are blocked on keys which a commit has changed.
   void ServeBlocked();
@@ -123,7 +123,7 @@ class Participant {
   std::vector<TxnId> TakeSettled(PartitionId partition, MonoUs now);
   void LookAtDecisions(MonoUs now);
 
-  TxnLink* link_;
+  CallLink* link_;
   Scratch* scratch_;
   TxnStore store_;
   KeyInterests interests_;

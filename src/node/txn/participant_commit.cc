@@ -65,16 +65,16 @@ void Participant::Lead(PartitionId partition) {
   }
 }
 
-void Participant::Prepare(const TxnMessage& request, TxnMessage answer) {
+void Participant::Prepare(const CallMessage& request, CallMessage answer) {
   const Name name{request.partition, request.id};
   const auto found = holds_.find(name);
   if (found == holds_.end()) {
     const bool passes = IsPlanted(DriverBug::kPrepareWithoutLocks);
-    return Answer(request, passes ? TxnMessage::Verdict::kOk : TxnMessage::Verdict::kLost);
+    return Answer(request, passes ? CallMessage::Verdict::kOk : CallMessage::Verdict::kLost);
   }
   Hold& hold = found->second;
   Void(request, &hold);
-  const bool has_primary = request.kind == TxnMessage::Kind::kRun || !request.parts.empty();
+  const bool has_primary = request.kind == CallMessage::Kind::kRun || !request.parts.empty();
   const bool keeps_reads = has_primary && !IsPlanted(DriverBug::kReadLocksGivenUp) &&
                            state().cluster_map.Has(kFeatureShardCalls);
   const LockRequest reads = keeps_reads ? TakeReads(&hold) : LockRequest();
@@ -83,7 +83,7 @@ void Participant::Prepare(const TxnMessage& request, TxnMessage answer) {
     Unlock(name);
   } else if (IsPaused(true)) {
     // It begins again, and waits for its locks. So a backup finds a moment without intents.
-    return Answer(request, TxnMessage::Verdict::kConflict);
+    return Answer(request, CallMessage::Verdict::kConflict);
   } else {
     TxnRecord intent{.id = request.id, .primary = request.other, .effects = TakeEffects(&hold)};
     store_.Write(request.partition, {}, &intent, TakeSettled(request.partition, link_->now()),
@@ -111,7 +111,7 @@ void Participant::AddDecision(PartitionId partition, const TxnRecord& record) {
 }
 
 // It may come any number of times, in any term.
-void Participant::Decide(const TxnMessage& request) {
+void Participant::Decide(const CallMessage& request) {
   const Name name{request.partition, request.id};
   if (const auto found = holds_.find(name); found != holds_.end()) {
     Void(request, &found->second);
@@ -125,16 +125,16 @@ void Participant::Decide(const TxnMessage& request) {
     ServeBlocked();
   }
   const bool is_committed = decisions_.contains(name);
-  AnswerWhenSafe(request, AnswerTo(request, is_committed ? TxnMessage::Verdict::kOk
-                                                         : TxnMessage::Verdict::kLost));
+  AnswerWhenSafe(request, AnswerTo(request, is_committed ? CallMessage::Verdict::kOk
+                                                         : CallMessage::Verdict::kLost));
 }
 
-TxnMessage Participant::CommitFor(PartitionId secondary, const Name& name,
-                                  const Decision& decision) {
-  TxnMessage commit{.kind = TxnMessage::Kind::kCommit,
-                    .id = name.second,
-                    .partition = secondary,
-                    .other = name.first};
+CallMessage Participant::CommitFor(PartitionId secondary, const Name& name,
+                                   const Decision& decision) {
+  CallMessage commit{.kind = CallMessage::Kind::kCommit,
+                     .id = name.second,
+                     .partition = secondary,
+                     .other = name.first};
   if (decision.carried.contains(secondary)) commit.parts.push_back({.partition = name.first});
   return commit;
 }
@@ -144,7 +144,7 @@ void Participant::SendCommits(const Name& name, Decision* decision) {
   for (const PartitionId secondary : decision->unapplied) {
     const std::optional<ShardAddress> leader = link_->LeaderOf(secondary);
     if (!leader.has_value()) continue;
-    TxnMessage commit = CommitFor(secondary, name, *decision);
+    CallMessage commit = CommitFor(secondary, name, *decision);
     if (IsPlanted(DriverBug::kCommitNotHeld)) {
       link_->Send(*leader, std::move(commit));
     } else {
@@ -153,7 +153,7 @@ void Participant::SendCommits(const Name& name, Decision* decision) {
   }
 }
 
-void Participant::Commit(const TxnMessage& message) {
+void Participant::Commit(const CallMessage& message) {
   const Name name{message.partition, message.id};
   if (const auto found = holds_.find(name); found != holds_.end()) {
     // For CHANGES alone: the same unit erases it.
@@ -163,15 +163,15 @@ void Participant::Commit(const TxnMessage& message) {
     Unlock(name);
     ServeBlocked();
   }
-  TxnMessage applied{.kind = TxnMessage::Kind::kApplied,
-                     .id = message.id,
-                     .partition = message.other,
-                     .other = message.partition};
+  CallMessage applied{.kind = CallMessage::Kind::kApplied,
+                      .id = message.id,
+                      .partition = message.other,
+                      .other = message.partition};
   if (IsPlanted(DriverBug::kAppliedNotHeld)) return link_->Send(message.from, std::move(applied));
   link_->SendWhenSafe(message.partition, WriteCopies::kMost, message.from, std::move(applied));
 }
 
-void Participant::Abort(const TxnMessage& message) {
+void Participant::Abort(const CallMessage& message) {
   const Name name{message.partition, message.id};
   const auto found = holds_.find(name);
   if (found != holds_.end() && found->second.primary.has_value()) {
@@ -183,24 +183,24 @@ void Participant::Abort(const TxnMessage& message) {
 
 // Without locks and decision the transaction can never commit: kDecide needs the one or the other,
 // and no later term gets the locks.
-void Participant::AnswerAsk(const TxnMessage& message) {
+void Participant::AnswerAsk(const CallMessage& message) {
   const Name name{message.partition, message.id};
   if (holds_.contains(name) && !IsPlanted(DriverBug::kAbortWhileLocked)) return;
-  TxnMessage outcome{.kind = TxnMessage::Kind::kRelease,
-                     .id = message.id,
-                     .partition = message.other,
-                     .other = message.partition};
+  CallMessage outcome{.kind = CallMessage::Kind::kRelease,
+                      .id = message.id,
+                      .partition = message.other,
+                      .other = message.partition};
   if (const auto found = decisions_.find(name); found != decisions_.end()) {
     outcome = CommitFor(message.other, name, found->second);
   }
   link_->SendWhenSafe(message.partition, WriteCopies::kMost, message.from, std::move(outcome));
 }
 
-void Participant::NoteForDecision(const TxnMessage& message) {
+void Participant::NoteForDecision(const CallMessage& message) {
   const auto found = decisions_.find({message.partition, message.id});
   if (found == decisions_.end()) return;
   Decision& decision = found->second;
-  if (message.kind == TxnMessage::Kind::kApplied) {
+  if (message.kind == CallMessage::Kind::kApplied) {
     decision.unapplied.erase(message.other);
     if (!IsPlanted(DriverBug::kForgottenEarly)) return;
   }

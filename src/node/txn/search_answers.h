@@ -5,7 +5,7 @@
 #include <string>
 
 #include "node/shard/shard_state.h"
-#include "node/wire/txn_message.h"
+#include "node/wire/call_message.h"
 
 namespace torc::cluster {
 

@@ -105,9 +105,9 @@ void TxnStore::Write(PartitionId partition, std::span<const KeptEffect> effects,
                      const TxnRecord* record, std::span<const TxnId> erased,
                      const LockRequest& reads) {
   Shard& shard = *state_->parts.shard;
-  state_->slot = state_->GroupOf(partition).first_slot;
-  state_->write_copies = WriteCopies::kMost;
-  state_->flushed_alone = partition;
+  state_->running.slot = state_->GroupOf(partition).first_slot;
+  state_->running.write_copies = WriteCopies::kMost;
+  state_->running.flushed_alone = partition;
   shard.feed().BeginUnit();
   for (const KeptEffect& effect : effects) Apply(partition, effect);
   if (record != nullptr)
@@ -121,7 +121,7 @@ void TxnStore::Write(PartitionId partition, std::span<const KeptEffect> effects,
   }
   Erase(partition, names);
   shard.feed().EndUnit();
-  state_->flushed_alone.reset();
+  state_->running.flushed_alone.reset();
   shard.eviction().EndCommand();
 }
 

@@ -7,7 +7,7 @@
 
 #include "command/cluster/script_calls.h"
 #include "command/context.h"
-#include "node/wire/txn_message.h"
+#include "node/wire/call_message.h"
 
 namespace torc::cluster {
 

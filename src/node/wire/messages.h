@@ -15,7 +15,7 @@
 
 namespace torc::cluster {
 
-// The first byte of a frame of txn_post.h.
+// The first byte of a frame of call_post.h.
 inline constexpr char kTxnFrameKind = 20;
 // Such a frame on its way to a third node, and from there to its receiver.
 inline constexpr char kTxnDetourKind = 26;

@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "command/spec/arg_cursor.h"
-#include "node/wire/txn_message.h"
+#include "node/wire/call_message.h"
 
 namespace torc::cluster {
 

@@ -1,6 +1,6 @@
 #include "types/sort/sort_pattern.h"
 
-#include "command/cluster/cluster_interface.h"
+#include "command/cluster/cluster_router.h"
 #include "command/tier/readiness.h"
 #include "store/tier/keyspace_tier.h"
 #include "types/hash/hash.h"
@@ -30,7 +30,8 @@ bool IsElsewhere(CommandContext& context, PartitionId partition) {
   const Session& session = context.session;
   if (session.standalone || session.internal) return false;
   if (session.reads_copy) return partition != context.Key(context.argv[1]).partition;
-  return context.services.cluster != nullptr && !context.services.cluster->AdmitsLookup(partition);
+  return context.services.cluster_router != nullptr &&
+         !context.services.cluster_router->AdmitsLookup(partition);
 }
 
 }  // namespace

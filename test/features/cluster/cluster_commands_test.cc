@@ -11,13 +11,14 @@
 
 #include "command/cluster/cluster_health.h"
 #include "command/cluster/cluster_interface.h"
+#include "command/cluster/cluster_router.h"
 #include "command/stats/slot_figures.h"
 #include "support/engine_harness.h"
 
 namespace torc {
 namespace {
 
-class FakeCluster final : public ClusterInterface {
+class FakeCluster final : public ClusterInterface, public ClusterRouter {
  public:
   FakeCluster() {
     cluster_map_.founded = true;
@@ -40,8 +41,6 @@ class FakeCluster final : public ClusterInterface {
   std::string_view Redirection(const Session&, const Route&) override {
     return "MOVED 1 10.0.0.2:6379";
   }
-  bool ReadCopy(Session&, Argv) override { return false; }
-  std::string_view RefusalInScript(DbIndex, const Command&, Argv) override { return {}; }
   int ListAvailable(DbIndex, int, size_t, std::vector<std::string>*) override { return kSlotCount; }
   ChangesRead ReadChanges(std::string*, bool, const ChangeVisitor&) const override {
     return ChangesRead::kNotKept;
@@ -50,7 +49,6 @@ class FakeCluster final : public ClusterInterface {
     published = std::string(channel) + ": " + std::string(message);
   }
   Scanned ScanOf(PartitionId, int64_t) const override { return {}; }
-  void HoldServed(Session&) override {}
   std::string_view RefusalOfText(std::string_view, size_t) const override { return {}; }
   void Share(ClusterText, std::string_view name, std::optional<std::string> text) override {
     shared += std::string(name) + "=" + text.value_or("(gone)") + ";";
@@ -82,7 +80,10 @@ class FakeCluster final : public ClusterInterface {
 };
 
 struct Node {
-  Node() { engine.shard().services().cluster = &cluster; }
+  Node() {
+    engine.shard().services().cluster = &cluster;
+    engine.shard().services().cluster_router = &cluster;
+  }
   FakeCluster cluster;
   EngineHarness engine;
 };

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "node/wire/txn_message.h"
+#include "node/wire/call_message.h"
 
 namespace torc::cluster {
 namespace {

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "cluster/node.h"
-#include "node/wire/txn_message.h"
+#include "node/wire/call_message.h"
 #include "sim/check_losses.h"
 #include "sim/driver/driver_world.h"
 

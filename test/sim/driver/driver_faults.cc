@@ -25,7 +25,7 @@ DriverFaults::DriverFaults(Simulation* simulation, Workload workload, std::optio
       schemes_(simulation),
       workload_(workload),
       only_(only) {
-  world_->on_txn_message = [this](TxnMessage::Kind kind, size_t from, size_t to) {
+  world_->on_call_message = [this](CallMessage::Kind kind, size_t from, size_t to) {
     if (ambush_.has_value() && ambush_->kind == kind) Spring(from, to);
     const auto stalled = stalled_until_.find({from, to});
     return stalled == stalled_until_.end() ? 0
@@ -253,7 +253,7 @@ bool DriverFaults::MayDrain(size_t machine) {
 // --- Faults that wait for a message of a transaction
 
 void DriverFaults::Lurk() {
-  using Kind = TxnMessage::Kind;
+  using Kind = CallMessage::Kind;
   constexpr Kind kKinds[] = {Kind::kRun,    Kind::kRun,     Kind::kPrepare, Kind::kDecide,
                              Kind::kCommit, Kind::kApplied, Kind::kAnswer};
   Rng& rng = world_->rng;

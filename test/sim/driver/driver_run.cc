@@ -233,9 +233,9 @@ DriverResult RunFullCache(uint64_t seed) {
 
 // Some steps are late by so much that a secondary asks its primary meanwhile.
 void DelaySomeSteps(DriverWorld* world) {
-  world->on_txn_message = [world, ambush = std::move(world->on_txn_message)](
-                              TxnMessage::Kind kind, size_t from, size_t to) {
-    const bool is_late = kind == TxnMessage::Kind::kRun && world->rng.Chance(0.2);
+  world->on_call_message = [world, ambush = std::move(world->on_call_message)](
+                               CallMessage::Kind kind, size_t from, size_t to) {
+    const bool is_late = kind == CallMessage::Kind::kRun && world->rng.Chance(0.2);
     return std::max(ambush(kind, from, to), is_late ? kInDoubtUs * 3 / 2 : 0);
   };
 }

@@ -5,7 +5,7 @@
 
 #include <cstdint>
 
-#include "node/wire/txn_message.h"
+#include "node/wire/call_message.h"
 #include "sim/driver/simulation.h"
 
 namespace torc::cluster::sim {
@@ -44,7 +44,7 @@ struct Ambush {
     kMuteReceiver,  // Raft's frames from it are lost for a while, and those of transactions are not
     kCount,
   };
-  TxnMessage::Kind kind{};
+  CallMessage::Kind kind{};
   Blow blow{};
 };
 // Transactions, with this fault again and again and no other.

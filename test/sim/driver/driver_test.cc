@@ -114,7 +114,7 @@ TEST_CASE_FIXTURE(Quiet, "an orphaned learner is elected, and a deposed leader a
   CHECK(Play(Workload::kSchemes, 1).operations_ok > 0);
 }
 
-void PlayTrap(TxnMessage::Kind kind, Ambush::Blow blow) {
+void PlayTrap(CallMessage::Kind kind, Ambush::Blow blow) {
   uint64_t ambushes = 0;
   for (uint64_t seed = 1; seed <= SeedCount(1); ++seed) {
     const DriverResult result = RunDriver(seed, {kind, blow});
@@ -126,25 +126,25 @@ void PlayTrap(TxnMessage::Kind kind, Ambush::Blow blow) {
 }
 
 TEST_CASE_FIXTURE(Quiet, "a coordinator that dies after some PREPAREs") {
-  PlayTrap(TxnMessage::Kind::kPrepare, Ambush::Blow::kEndSender);
+  PlayTrap(CallMessage::Kind::kPrepare, Ambush::Blow::kEndSender);
 }
 
 TEST_CASE_FIXTURE(Quiet, "a participant that moves or loses its lead between lock and PREPARE") {
-  PlayTrap(TxnMessage::Kind::kAnswer, Ambush::Blow::kRestartSender);
-  PlayTrap(TxnMessage::Kind::kPrepare, Ambush::Blow::kKillReceiver);
+  PlayTrap(CallMessage::Kind::kAnswer, Ambush::Blow::kRestartSender);
+  PlayTrap(CallMessage::Kind::kPrepare, Ambush::Blow::kKillReceiver);
 }
 
 TEST_CASE_FIXTURE(Quiet, "a lock of an old term") {
-  PlayTrap(TxnMessage::Kind::kAnswer, Ambush::Blow::kIsolateSender);
+  PlayTrap(CallMessage::Kind::kAnswer, Ambush::Blow::kIsolateSender);
 }
 
 TEST_CASE_FIXTURE(Quiet, "a lock that runs out before PREPARE") {
-  PlayTrap(TxnMessage::Kind::kPrepare, Ambush::Blow::kStallLink);
+  PlayTrap(CallMessage::Kind::kPrepare, Ambush::Blow::kStallLink);
 }
 
 TEST_CASE_FIXTURE(Quiet, "a cold start of all nodes with undecided transactions") {
-  PlayTrap(TxnMessage::Kind::kAnswer, Ambush::Blow::kKillAll);
-  PlayTrap(TxnMessage::Kind::kCommit, Ambush::Blow::kKillAll);
+  PlayTrap(CallMessage::Kind::kAnswer, Ambush::Blow::kKillAll);
+  PlayTrap(CallMessage::Kind::kCommit, Ambush::Blow::kKillAll);
 }
 
 TEST_CASE_FIXTURE(Quiet, "a seed of the shipped driver gives one trace") {

@@ -18,7 +18,7 @@
 #include "base/rng.h"
 #include "base/text.h"
 #include "node/shared/cluster_options.h"
-#include "node/wire/txn_message.h"
+#include "node/wire/call_message.h"
 #include "persist/sim_disk.h"
 #include "sim/event_queue.h"
 #include "sim/sim_time.h"
@@ -143,7 +143,7 @@ class DriverWorld {
   std::multiset<std::pair<size_t, size_t>> severed;
   std::optional<size_t> without_gossip;  // a machine whose gossip is lost, in both directions
   // Hears of each message of a transaction that leaves a machine, and returns how long its link stalls.
-  std::function<int64_t(TxnMessage::Kind kind, size_t from, size_t to)> on_txn_message;
+  std::function<int64_t(CallMessage::Kind kind, size_t from, size_t to)> on_call_message;
   // Until then some frames of the groups are lost, late or doubled.
   SimTime storm_until{0};
   std::optional<size_t> without_raft;  // a machine whose replication frames do not leave it

@@ -9,7 +9,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "net/event_loop.h"
-#include "node/replicas/txn_streams.h"
+#include "node/replicas/call_streams.h"
 #include "node/wire/messages.h"
 #include "sim/driver/driver_process.h"
 
@@ -178,16 +178,16 @@ class SimTransport final : public Transport {
           if (!world->severed.contains({from, target})) arrive(peer, bytes);
         });
   }
-  // The frame is one of txn_post.h or txn_streams.h, if it is any.
+  // The frame is one of call_post.h or call_streams.h, if it is any.
   int64_t TellOfTransactions(std::string_view payload, size_t target) {
-    const bool is_streamed = payload.starts_with(TxnStreams::kStreamMark);
-    if (!world_->on_txn_message || !(is_streamed || payload.starts_with(kTxnFrameKind))) return 0;
-    payload.remove_prefix(is_streamed ? TxnStreams::kStreamMark.size() : 1);
+    const bool is_streamed = payload.starts_with(CallStreams::kStreamMark);
+    if (!world_->on_call_message || !(is_streamed || payload.starts_with(kTxnFrameKind))) return 0;
+    payload.remove_prefix(is_streamed ? CallStreams::kStreamMark.size() : 1);
     int64_t stall_us = 0;
     for (ByteReader reader(payload); reader.remaining() > 0;) {
       for (int numbers = 0; numbers < 4 && !is_streamed; ++numbers) reader.Varint();
-      if (const auto message = DecodeTxnMessage(reader.Blob(SIZE_MAX))) {
-        stall_us = world_->on_txn_message(message->kind, host_->machine_, target);
+      if (const auto message = DecodeCallMessage(reader.Blob(SIZE_MAX))) {
+        stall_us = world_->on_call_message(message->kind, host_->machine_, target);
       }
     }
     return stall_us;
@@ -245,7 +245,7 @@ class SimStreams final : public ShardStreams {
     constexpr size_t kWaysOfShard = 16;
     SimTransport& bus = *host_->transport_;
     // An ambush stalls transactions and not Raft, and no storm doubles their messages.
-    const bool is_txn = payload.starts_with(TxnStreams::kStreamMark);
+    const bool is_txn = payload.starts_with(CallStreams::kStreamMark);
     const auto way = static_cast<int>((parts_.shard + 1) * kWaysOfShard + shard);
     bus.Carry(bus.MachineOf(node), node, is_txn ? -way : way,
               is_txn ? FrameKind::kForward : FrameKind::kReplication, payload,

@@ -1,12 +1,12 @@
-#include "node/driver/txn_post.h"
+#include "node/driver/call_post.h"
 
 #include <utility>
 #include <vector>
 
 #include "base/bytes.h"
 #include "base/cluster_version.h"
+#include "node/wire/call_message.h"
 #include "node/wire/messages.h"
-#include "node/wire/txn_message.h"
 #include "node/wire/txn_times.h"
 
 namespace torc::cluster {
@@ -27,13 +27,13 @@ std::string DetourHead(char kind, NodeId other_end) {
 
 }  // namespace
 
-void TxnPost::Deliver(NodeId from, uint64_t shard, std::string bytes) {
-  ToShard message{.kind = ToShard::Kind::kTxn, .number = from.value()};
+void CallPost::Deliver(NodeId from, uint64_t shard, std::string bytes) {
+  ToShard message{.kind = ToShard::Kind::kCall, .number = from.value()};
   message.payloads.push_back(std::move(bytes));
   context_->Note(shard % context_->shards.size(), std::move(message));
 }
 
-void TxnPost::Take(ToConsensus* message) {
+void CallPost::Take(ToConsensus* message) {
   const NodeId to(message->number);
   if (to == context_->node->id()) {
     return Deliver(to, message->term.value(), std::move(message->payload));
@@ -46,7 +46,7 @@ void TxnPost::Take(ToConsensus* message) {
                                                    .taken_at = context_->Mono()});
 }
 
-std::optional<NodeId> TxnPost::ThirdNode(NodeId to, MonoUs now) const {
+std::optional<NodeId> CallPost::ThirdNode(NodeId to, MonoUs now) const {
   std::vector<NodeId> thirds;
   for (const auto& [id, node] : context_->node->topology().nodes()) {
     if (id != to && context_->bus->Connected(id)) thirds.push_back(id);
@@ -55,7 +55,7 @@ std::optional<NodeId> TxnPost::ThirdNode(NodeId to, MonoUs now) const {
   return thirds[static_cast<uint64_t>(now.value() / kThirdNodeTurnUs) % thirds.size()];
 }
 
-void TxnPost::FlushTo(NodeId to, NodeId via, std::deque<Carried>* queue, MonoUs now) {
+void CallPost::FlushTo(NodeId to, NodeId via, std::deque<Carried>* queue, MonoUs now) {
   // Nobody waits for these any more.
   while (!queue->empty() && now >= queue->front().taken_at + kTxnPatienceUs) queue->pop_front();
   std::string frame;
@@ -79,7 +79,7 @@ void TxnPost::FlushTo(NodeId to, NodeId via, std::deque<Carried>* queue, MonoUs 
   }
 }
 
-void TxnPost::Flush(MonoUs now) {
+void CallPost::Flush(MonoUs now) {
   if (leaving_.empty() && detouring_.empty()) return;
   for (auto& [to, queue] : leaving_) FlushTo(to, to, &queue, now);
   for (auto& [to, queue] : detouring_) FlushTo(to, ThirdNode(to, now).value_or(to), &queue, now);
@@ -88,7 +88,7 @@ void TxnPost::Flush(MonoUs now) {
   if (!leaving_.empty() || !detouring_.empty()) context_->TickBy(now + kTxnFlushAgainUs);
 }
 
-bool TxnPost::Receive(NodeId from, std::string_view payload) {
+bool CallPost::Receive(NodeId from, std::string_view payload) {
   if (payload.starts_with(kTxnFrameKind)) {
     ReceiveMessages(from, payload.substr(1));
     return true;
@@ -108,7 +108,7 @@ bool TxnPost::Receive(NodeId from, std::string_view payload) {
   return true;
 }
 
-void TxnPost::ReceiveMessages(NodeId from, std::string_view messages) {
+void CallPost::ReceiveMessages(NodeId from, std::string_view messages) {
   ByteReader reader(messages);
   while (reader.remaining() > 0) {
     const uint64_t shard = reader.Varint();
@@ -116,7 +116,7 @@ void TxnPost::ReceiveMessages(NodeId from, std::string_view messages) {
     const uint64_t size_bytes = reader.Varint();
     const uint64_t offset = reader.Varint();
     const std::string_view piece = reader.Blob(SIZE_MAX);
-    if (!reader.ok() || size_bytes > kTxnMessageBytesMax) break;
+    if (!reader.ok() || size_bytes > kCallMessageBytesMax) break;
     if (offset == 0 && piece.size() == size_bytes) {
       Deliver(from, shard, std::string(piece));
       continue;

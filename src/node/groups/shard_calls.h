@@ -1,29 +1,31 @@
 #pragma once
 
-// ShardTransactions: all that a shard does for the standalone port (README.md): as coordinator for its
-// own clients, and as participant for those of any node.
+// ShardCalls: a shard's link to other shards (calls/call_link.h) and all its users, which it gives their turns.
 
 #include <cstdint>
 #include <functional>
-#include <string_view>
-#include <utility>
-#include <vector>
 
+#include "node/coordinator/node_calls.h"
 #include "node/coordinator/txn_coordinator.h"
 #include "node/leases/key_leases.h"
 #include "node/leases/leased_replies.h"
+#include "node/listeners/remote_events.h"
+#include "node/listeners/remote_listeners.h"
 #include "node/reads/local_reads.h"
-#include "node/shard/remote_listeners.h"
 #include "node/txn/participant.h"
 #include "node/txn/receipts.h"
 
 namespace torc::cluster {
 
-class ShardTransactions {
+class ShardCalls {
  public:
-  // As TxnLink takes them.
-  ShardTransactions(ShardState* state, std::function<uint64_t()> end_run);
+  // `state` and `end_run`: as CallLink takes them. `applier` must outlive it.
+  ShardCalls(ShardState* state, std::function<uint64_t()> end_run, CopyApplier* applier);
 
+  CallLink& link() { return link_; }
+  Receipts& receipts() { return receipts_; }
+  RemoteEvents& events() { return events_; }
+  RemoteListeners& listeners() { return listeners_; }
   TxnCoordinator& coordinator() { return coordinator_; }
   Participant& participant() { return participant_; }
   KeyLeases& key_leases() { return key_leases_; }
@@ -33,7 +35,6 @@ class ShardTransactions {
   void HandOver(PartitionId partition);
   void Follow(PartitionId partition);
 
-  void Receive(NodeId from, std::string_view bytes);
   // At the beginning and at the end of each turn, between commands.
   void Work() {
     if (!is_quiet()) WorkOn();
@@ -53,32 +54,26 @@ class ShardTransactions {
 
  private:
   bool is_quiet() const {
-    return look_at_ == MonoUs(INT64_MAX) && listen_at_ == MonoUs(INT64_MAX) && deferred_.empty() &&
-           !listeners_.has_flushed() && link_.is_idle() && participant_.is_idle() &&
-           coordinator_.is_idle() && receipts_.due() == MonoUs(INT64_MAX) &&
-           key_leases_.due() == MonoUs(INT64_MAX) && leased_replies_.due() == MonoUs(INT64_MAX) &&
-           state_->metadata_hold.ticket() == 0;
+    return look_at_ == MonoUs(INT64_MAX) && listen_at_ == MonoUs(INT64_MAX) &&
+           node_calls_.is_idle() && !listeners_.has_flushed() && link_.is_idle() &&
+           participant_.is_idle() && coordinator_.is_idle() &&
+           receipts_.due() == MonoUs(INT64_MAX) && key_leases_.due() == MonoUs(INT64_MAX) &&
+           leased_replies_.due() == MonoUs(INT64_MAX) && state_->metadata_hold.ticket() == 0;
   }
-  bool NeedsAllShards(const TxnMessage& message) const;
   void WorkOn();
-  // Other nodes address a partition's usual shard. Returns true if another has it, and gets the message.
-  bool PassOn(TxnMessage* message);
-  void Deliver(TxnMessage&& message);
-  void ServeOrDefer(TxnMessage&& node_call, MonoUs arrived);
 
   ShardState* state_;
-  TxnLink link_;
+  CallLink link_;
   Scratch scratch_;
+  LocalReads local_reads_;
   Participant participant_{&link_, &scratch_};
-  TxnCoordinator coordinator_{&link_, &scratch_};
+  TxnCoordinator coordinator_{&link_, &scratch_, &local_reads_};
   KeyLeases key_leases_{&link_, &scratch_, &participant_};
   LeasedReplies leased_replies_{&link_};
-  LocalReads local_reads_{state_};
   Receipts receipts_{state_};
-  RemoteListeners listeners_{state_};
-  std::vector<TxnMessage> for_all_shards_;
-  std::vector<std::pair<TxnMessage, MonoUs>> deferred_;  // node calls, and when they arrived
-  MonoUs deferred_at_{INT64_MAX};                        // when they are looked at again
+  RemoteEvents events_{&link_};
+  RemoteListeners listeners_{&link_};
+  NodeCalls node_calls_{&link_, &listeners_};
   bool has_asked_for_all_ = false;
   MonoUs look_at_{INT64_MAX};
   MonoUs listen_at_{INT64_MAX};

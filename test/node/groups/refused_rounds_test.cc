@@ -1,4 +1,4 @@
-#include "node/shard/refused_rounds.h"
+#include "node/groups/refused_rounds.h"
 
 #include <doctest/doctest.h>
 

@@ -1,8 +1,8 @@
 #pragma once
 
-// TxnStreams: carries a shard's short transaction messages on its own streams, so that they cross no
+// CallStreams: carries a shard's short transaction messages on its own streams, so that they cross no
 // thread and share a system call with Raft's frames. A turn's messages for one shard are one frame.
-// Whatever could delay Raft is left to the node's bus (driver/txn_post.h).
+// Whatever could delay Raft is left to the node's bus (driver/call_post.h).
 
 #include <map>
 #include <string>
@@ -15,16 +15,16 @@
 
 namespace torc::cluster {
 
-class TxnStreams {
+class CallStreams {
  public:
   // Begins each frame. No batch of Raft messages begins so.
   static constexpr std::string_view kStreamMark = "transactions:\xff\xff\xff\xff";
   static constexpr size_t kFrameBytesMax = size_t{256} << 10;
 
   // `outbox` must outlive it.
-  explicit TxnStreams(ShardOutbox* outbox) : outbox_(outbox) {}
+  explicit CallStreams(ShardOutbox* outbox) : outbox_(outbox) {}
 
-  // Takes a kTxn message. Returns false if it has to go by the bus.
+  // Takes a kCall message. Returns false if it has to go by the bus.
   bool Add(const ToConsensus& message, MonoUs now);
   // Gives the frames to the outbox.
   void Flush();

@@ -1,4 +1,4 @@
-#include "node/wire/txn_message.h"
+#include "node/wire/call_message.h"
 
 #include <concepts>
 #include <limits>
@@ -37,16 +37,16 @@ void Fields(auto& io, Like<Step> auto& v) {
   io(v.op, v.db, v.protocol, v.no_touch, v.is_nested, v.checks_memory);
   io(v.client, v.number, v.args, v.events);
 }
-void Fields(auto& io, Like<TxnMessage> auto& v) {
+void Fields(auto& io, Like<CallMessage> auto& v) {
   io(v.kind, v.id, v.partition, v.other, v.serial, v.from.shard, v.copies);
-  if (v.kind == TxnMessage::Kind::kRun) io(v.is_first, v.may_wait, v.then, v.now, v.locks);
-  if (v.kind == TxnMessage::Kind::kRun || v.kind == TxnMessage::Kind::kNodeCall ||
-      v.kind >= TxnMessage::Kind::kLeaseAsk)
+  if (v.kind == CallMessage::Kind::kRun) io(v.is_first, v.may_wait, v.then, v.now, v.locks);
+  if (v.kind == CallMessage::Kind::kRun || v.kind == CallMessage::Kind::kNodeCall ||
+      v.kind >= CallMessage::Kind::kLeaseAsk)
     io(v.steps);
-  if (v.kind == TxnMessage::Kind::kDecide) io(v.secondaries);
-  if (v.kind <= TxnMessage::Kind::kDecide) io(v.voided);
-  if (v.kind > TxnMessage::Kind::kNodeCall) io(v.verdict, v.has_effects, v.answers);
-  if (v.kind == TxnMessage::Kind::kReadAnswer) io(v.age_us, v.hit_count);
+  if (v.kind == CallMessage::Kind::kDecide) io(v.secondaries);
+  if (v.kind <= CallMessage::Kind::kDecide) io(v.voided);
+  if (v.kind > CallMessage::Kind::kNodeCall) io(v.verdict, v.has_effects, v.answers);
+  if (v.kind == CallMessage::Kind::kReadAnswer) io(v.age_us, v.hit_count);
   io.Last(v.parts);
 }
 void Fields(auto& io, Like<TxnRecord> auto& v) {
@@ -82,14 +82,14 @@ concept Strong = Like<T, DbIndex> || Like<T, PartitionId> || Like<T, UnixMs> || 
 constexpr uint64_t GreatestOf(bool /*type*/) {
   return 1;
 }
-constexpr uint64_t GreatestOf(TxnMessage::Kind /*type*/) {
-  return static_cast<uint64_t>(TxnMessage::Kind::kReadAnswer);
+constexpr uint64_t GreatestOf(CallMessage::Kind /*type*/) {
+  return static_cast<uint64_t>(CallMessage::Kind::kReadAnswer);
 }
-constexpr uint64_t GreatestOf(TxnMessage::Verdict /*type*/) {
-  return static_cast<uint64_t>(TxnMessage::Verdict::kTooLarge);
+constexpr uint64_t GreatestOf(CallMessage::Verdict /*type*/) {
+  return static_cast<uint64_t>(CallMessage::Verdict::kTooLarge);
 }
-constexpr uint64_t GreatestOf(TxnMessage::Then /*type*/) {
-  return static_cast<uint64_t>(TxnMessage::Then::kPrepare);
+constexpr uint64_t GreatestOf(CallMessage::Then /*type*/) {
+  return static_cast<uint64_t>(CallMessage::Then::kPrepare);
 }
 constexpr uint64_t GreatestOf(Step::Op /*type*/) {
   return static_cast<uint64_t>(Step::Op::kAvailable);
@@ -209,11 +209,11 @@ std::optional<T> DecodeFields(std::string_view bytes) {
 
 }  // namespace
 
-std::string EncodeTxnMessage(const TxnMessage& message) {
+std::string EncodeCallMessage(const CallMessage& message) {
   return EncodeFields(message);
 }
-std::optional<TxnMessage> DecodeTxnMessage(std::string_view bytes) {
-  return DecodeFields<TxnMessage>(bytes);
+std::optional<CallMessage> DecodeCallMessage(std::string_view bytes) {
+  return DecodeFields<CallMessage>(bytes);
 }
 
 std::string EncodeTxnRecord(const TxnRecord& record) {

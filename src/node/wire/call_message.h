@@ -1,7 +1,7 @@
 #pragma once
 
-// What the parties of a transaction over several partitions tell one another (README.md), and the
-// records that it leaves in those partitions. The bytes are in node/FORMAT.md.
+// CallMessage: what one shard sends to another (calls/call_link.h). Also the records that a transaction
+// leaves in its partitions. The bytes are in node/FORMAT.md.
 
 #include <compare>
 #include <cstdint>
@@ -23,7 +23,7 @@ using Words = std::vector<std::string>;
 // Of the arguments and replies of all calls of one transaction together.
 inline constexpr size_t kTxnBytesMax = size_t{128} << 20;
 // Keys travel twice, and each word has its length.
-inline constexpr size_t kTxnMessageBytesMax = 3 * kTxnBytesMax;
+inline constexpr size_t kCallMessageBytesMax = 3 * kTxnBytesMax;
 // Of the collections that one command copies, as DUMP has them. The shard's other clients wait while
 // they are built again: about a second.
 inline constexpr size_t kCopiedCollectionBytesMax = size_t{16} << 20;
@@ -133,7 +133,7 @@ struct Step {
   bool operator==(const Step&) const = default;
 };
 
-struct TxnMessage {
+struct CallMessage {
   enum class Kind : uint8_t {
     // --- From the coordinator to a participant
     kRun,      // takes locks and tries steps
@@ -149,30 +149,32 @@ struct TxnMessage {
     kCommit,   // from the primary
     kApplied,  // to the primary; `other` has committed
     // --- To a node
-    kNodeCall,    // one step
-    kEvents,      // answers: channels and messages of keyspace events, in turn
-    kChanged,     // serial; answers: writers and keys, in turn; has_effects: a flush
-    kMonitored,   // answers: a line for monitors
-    kRedirected,  // serial: a client; answers: the keys of an invalidation for it
+    kNodeCall,  // one step
+    // These four, those of leases, kReadKeys and kTouched have types of their own (typed_calls.h).
+    kEvents,
+    kChanged,
+    kMonitored,
+    kRedirected,
     // --- To the coordinator
     kAnswer,      // to kRun, kPrepare and kDecide
     kNodeAnswer,  // serial: of the kNodeCall. kLost: it has not run; answers: Step::stall
     kWaiting,     // to kKeep: the request waits for locks
     kWake,        // id: an interest whose key has changed. If it is unknown, the answer is kDrop
-    // --- About the lease of a hot key (node/leases/). steps[0]: its database, and the key as args[0]
-    kLeaseAsk,     // serial; further steps: reads of the key
-    kLeaseGrant,   // id; serial: of the ask; steps[0].number: microseconds, 0 if refused; answers
-    kLeaseRevoke,  // id
-    kLeaseReturn,  // id
-    // --- From a leader to a follower
-    kReadKeys,  // steps: databases, with keys as their args (shard/warm_copies.h)
+    // --- About the lease of a hot key (node/leases/)
+    kLeaseAsk,
+    kLeaseGrant,
+    kLeaseRevoke,
+    kLeaseReturn,
+    // --- About keys that clients read (node/warming/)
+    kReadKeys,
+    kTouched,
     // --- Reads without locks (node/reads/)
-    kTouched,  // to a leader. answers[0]: keys that were read at a copy
     // serial; steps: a command with some of its keys, or with `is_nested` the one-key reads of a MULTI.
     // The first has number 1 if copies are to answer. An earlier release answers only the first.
     kRead,
     kReadAnswer,  // serial; answers: the replies. kNotLeader, kConflict: a key is not current there
   };
+  static constexpr size_t kKindCount = static_cast<size_t>(Kind::kReadAnswer) + 1;
   enum class Verdict : uint8_t {
     kOk,
     kConflict,   // another transaction has the locks, and the request may not wait
@@ -212,22 +214,22 @@ struct TxnMessage {
   // Only where changes are kept. The answer to kPrepare: its own; kDecide: those; kCommit: the primary's.
   // Also kPrepare, if the transaction has a primary: only that partition.
   std::vector<TxnPart> parts{};
-  bool operator==(const TxnMessage&) const = default;
+  bool operator==(const CallMessage&) const = default;
 };
 
-// Whether such messages may go straight from shard to shard (replicas/txn_streams.h). They stay correct
+// Whether such messages may go straight from shard to shard (replicas/call_streams.h). They stay correct
 // if one overtakes another: at worst a lock or an interest is kept until its time is up.
-inline bool MayStream(const TxnMessage& message) {
-  using enum TxnMessage::Kind;
-  const TxnMessage::Kind kind = message.kind;
+inline bool MayStream(const CallMessage& message) {
+  using enum CallMessage::Kind;
+  const CallMessage::Kind kind = message.kind;
   if (kind == kNodeCall) return !message.steps.empty() && message.steps[0].needs_no_order();
-  if (kind == kNodeAnswer) return message.verdict == TxnMessage::Verdict::kOk;
+  if (kind == kNodeAnswer) return message.verdict == CallMessage::Verdict::kOk;
   return kind <= kApplied || kind == kAnswer || kind >= kTouched;
 }
 
-std::string EncodeTxnMessage(const TxnMessage& message);
+std::string EncodeCallMessage(const CallMessage& message);
 // Nothing if the bytes are not exactly one.
-std::optional<TxnMessage> DecodeTxnMessage(std::string_view bytes);
+std::optional<CallMessage> DecodeCallMessage(std::string_view bytes);
 
 // What a partition keeps of a transaction in kSystemDb: a secondary's intent, or the primary's
 // decision to commit.

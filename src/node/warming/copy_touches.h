@@ -6,10 +6,9 @@
 
 #include <cstdint>
 #include <map>
-#include <string>
-#include <string_view>
 
-#include "node/shard/shard_state.h"
+#include "node/calls/call_link.h"
+#include "node/wire/typed_calls.h"
 
 namespace torc::cluster {
 
@@ -17,8 +16,8 @@ class CopyTouches {
  public:
   static constexpr int64_t kWaitUs = 20'000;
 
-  // `state` must outlive it.
-  explicit CopyTouches(ShardState* state) : state_(state) {}
+  // `link` must outlive it. It serves the batches of other nodes, too.
+  explicit CopyTouches(CallLink* link);
 
   // Call it before the read touches the copy's `entry`. Null: the read misses.
   void Add(DbIndex db, const KeyRef& key, const Entry* entry, MonoUs now);
@@ -31,11 +30,8 @@ class CopyTouches {
   void AddFor(uint16_t node, DbIndex db, const KeyRef& key, bool was_missed, MonoUs now);
 
   ShardState* state_;
-  std::map<uint64_t, std::string> batches_;  // by the node's id
+  std::map<uint64_t, TouchedKeys> batches_;  // by the node's id
   MonoUs due_{INT64_MAX};
 };
-
-// Takes such a batch, at any shard of its node.
-void TouchKeys(ShardState* state, std::string_view batch);
 
 }  // namespace torc::cluster

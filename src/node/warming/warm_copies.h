@@ -4,8 +4,7 @@
 
 #include <cstdint>
 
-#include "node/shard/shard_state.h"
-#include "node/wire/txn_message.h"
+#include "node/calls/call_link.h"
 
 namespace torc::cluster {
 
@@ -13,7 +12,7 @@ inline constexpr int64_t kWarmCopiesUs = 100'000;
 
 // At that interval.
 void TellReadKeys(ShardState* state);
-// For a kReadKeys, on the shard of its partition.
-void WarmReadKeys(const ShardState& state, const TxnMessage& message);
+// From now on the shard's copies follow what their leaders tell.
+void ServeWarmKeys(CallLink* link);
 
 }  // namespace torc::cluster

@@ -1,4 +1,4 @@
-#include "node/wire/txn_message.h"
+#include "node/wire/call_message.h"
 
 #include <doctest/doctest.h>
 
@@ -7,22 +7,22 @@ namespace {
 
 TEST_CASE("a transaction's message comes back, and no part of one is taken for one") {
   const KeptEvent event{EventClass::kHash, "hset", "key", DbIndex(3), {"field"}};
-  const TxnMessage message{
-      .kind = TxnMessage::Kind::kRun,
+  const CallMessage message{
+      .kind = CallMessage::Kind::kRun,
       .id = {UINT64_MAX, 2},
       .partition = PartitionId(1023),
       .serial = 4,
       .may_wait = true,
-      .then = TxnMessage::Then::kPrepare,
+      .then = CallMessage::Then::kPrepare,
       .now = UnixMs(1'800'000'000'000),
       .locks = {.keys = {{"key", LockMode::kExclusive}}, .whole = LockMode::kShared},
       .steps = {{.protocol = 3, .args = {"HSET", "key", "field", ""}, .events = {{event}}}},
       .voided = {1, 300}};
-  const std::string bytes = EncodeTxnMessage(message);
-  CHECK((DecodeTxnMessage(bytes) == message));
-  CHECK(!DecodeTxnMessage(bytes + '\0').has_value());
+  const std::string bytes = EncodeCallMessage(message);
+  CHECK((DecodeCallMessage(bytes) == message));
+  CHECK(!DecodeCallMessage(bytes + '\0').has_value());
   for (size_t size = 0; size < bytes.size(); ++size) {
-    CHECK(!DecodeTxnMessage(bytes.substr(0, size)).has_value());
+    CHECK(!DecodeCallMessage(bytes.substr(0, size)).has_value());
   }
 }
 

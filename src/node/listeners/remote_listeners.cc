@@ -1,15 +1,24 @@
-#include "node/shard/remote_listeners.h"
+#include "node/listeners/remote_listeners.h"
 
 #include <algorithm>
 
-#include "base/text.h"
+#include "node/listeners/remote_events.h"
 #include "node/wire/txn_times.h"
 #include "store/key_change.h"
 
 namespace torc::cluster {
 
-RemoteListeners::RemoteListeners(ShardState* state) : state_(state) {
-  state_->listeners = this;
+RemoteListeners::RemoteListeners(CallLink* link) : state_(&link->state()) {
+  const CallLink::Service with_all = {.needs_all_shards = CallLink::Always};
+  link->Serve<ChangedKeys>(with_all, [this](ShardAddress from, ChangedKeys&& changed) {
+    first().TakeChanged(from, changed);
+  });
+  link->Serve<MonitorLine>(with_all, [this](ShardAddress /*from*/, MonitorLine&& line) {
+    process().monitors->Show(line.text, Audience::kStandalone);
+  });
+  link->Serve<RedirectedKeys>(with_all, [this](ShardAddress /*from*/, RedirectedKeys&& redirected) {
+    process().tracking->SendRedirected(redirected.client, redirected.keys);
+  });
 }
 
 RemoteListeners::~RemoteListeners() {
@@ -28,12 +37,24 @@ void RemoteListeners::Listen(NodeId node, const Step& step) {
   }
   if (std::ranges::count(step.args, kKeys) == 0) return;
   if (is_self && process().tracking->standalone_count() == 0) first().listens_since_ = now;
-  for (const ShardState* shard : state_->shards) {
-    RemoteListeners& of_shard = *shard->listeners;
-    if (of_shard.for_keys_.empty()) shard->parts.shard->feed().Add(&of_shard);
-    Listener& listener = of_shard.for_keys_[node];
+  for (RemoteListeners* peer : peers_) {
+    if (peer->for_keys_.empty()) peer->SetWatching(true);
+    Listener& listener = peer->for_keys_[node];
     listener.until = now + kListenLeaseUs;
-    if (!is_self) of_shard.Tell(node, &listener, {});
+    if (!is_self) peer->Tell(node, &listener, {});
+  }
+}
+
+void RemoteListeners::SetWatching(bool is_watching) {
+  EffectFeed& feed = state_->parts.shard->feed();
+  is_watching ? feed.Add(this) : feed.Remove(this);
+  state_->parts.shared_state->has_key_listeners = is_watching;
+}
+
+void RemoteListeners::Redirect(ClientId target, std::string_view keys) {
+  for (const ClusterNodeView& node : state_->cluster_map.nodes) {
+    if (HearsEvents(node))
+      PostCall(state_, {NodeId(node.id), 0}, Pack(RedirectedKeys{target, std::string(keys)}));
   }
 }
 
@@ -41,68 +62,54 @@ void RemoteListeners::SetMonitorRelay() {
   if (for_commands_.empty()) return process().monitors->set_relay(nullptr);
   process().monitors->set_relay([this](const std::string& line) {
     for (const auto& [node, until] : for_commands_) {
-      PostTxnMessage(state_, {node, 0}, {.kind = TxnMessage::Kind::kMonitored, .answers = {line}});
+      PostCall(state_, {node, 0}, Pack(MonitorLine{line}));
     }
   });
 }
 
-void RemoteListeners::Tell(NodeId node, Listener* listener, TxnMessage message) {
-  message.kind = TxnMessage::Kind::kChanged;
-  message.serial = ++listener->serial;
-  PostTxnMessage(state_, {node, 0}, std::move(message));
+void RemoteListeners::Tell(NodeId node, Listener* listener, ChangedKeys changed) {
+  changed.serial = ++listener->serial;
+  PostCall(state_, {node, 0}, Pack(changed));
 }
 
 // Before the commit: a client that reads again waits for it, and a change that is undone costs a read.
 void RemoteListeners::OnEffect(const Effect& effect) {
   has_flushed_ |= !effect.args.empty() && IsFlush(effect.args[0]);
   for (const KeyEvent& event : effect.events) {
-    if (!ChangesKey(event, effect)) continue;
-    changed_.insert(changed_.end(),
-                    {std::to_string(effect.client.value()), std::string(event.key)});
+    if (ChangesKey(event, effect)) changed_.push_back({effect.client, std::string(event.key)});
   }
 }
 
 void RemoteListeners::OnUnitEnd(uint64_t /*unit*/) {
   if (changed_.empty()) return;
   for (auto& [node, listener] : for_keys_) {
-    if (node.value() != state_->cluster_map.own_id) Tell(node, &listener, {.answers = changed_});
+    if (node.value() != state_->cluster_map.own_id) Tell(node, &listener, {.keys = changed_});
   }
   changed_.clear();
 }
 
 void RemoteListeners::EndTurn() {
   if (!std::exchange(has_flushed_, false)) return;
-  for (auto& [node, listener] : for_keys_) Tell(node, &listener, {.has_effects = true});
+  for (auto& [node, listener] : for_keys_) Tell(node, &listener, {.is_flush = true});
 }
 
 // --- Listening
 
-void RemoteListeners::Receive(const TxnMessage& message) {
-  if (message.kind == TxnMessage::Kind::kChanged) return first().TakeChanged(message);
-  if (message.answers.size() != 1) return;
-  if (message.kind == TxnMessage::Kind::kMonitored) {
-    process().monitors->Show(message.answers[0], Audience::kStandalone);
-  } else {
-    process().tracking->SendRedirected(ClientId(message.serial), message.answers[0]);
-  }
-}
-
-void RemoteListeners::TakeChanged(const TxnMessage& message) {
+void RemoteListeners::TakeChanged(ShardAddress from, const ChangedKeys& changed) {
   const MonoUs now = state_->parts.now();
   TrackingTable& tracking = *process().tracking;
   bool has_gap = false;
-  if (message.from.node.value() != state_->cluster_map.own_id) {
-    const auto [speaker, is_new] = speakers_.try_emplace({message.from.node, message.from.shard});
+  if (from.node.value() != state_->cluster_map.own_id) {
+    const auto [speaker, is_new] = speakers_.try_emplace({from.node, from.shard});
     // One that begins to speak long after this node began to listen may have changed keys meanwhile.
     has_gap = is_new ? now > listens_since_ + kListenStartUs
-                     : message.serial != speaker->second.serial + 1;
-    speaker->second = {now, message.serial};
+                     : changed.serial != speaker->second.serial + 1;
+    speaker->second = {now, changed.serial};
   }
   if (tracking.standalone_count() == 0) return;
-  if (has_gap || message.has_effects) tracking.InvalidateAll();
-  for (size_t i = 0; i + 1 < message.answers.size(); i += 2) {
-    const KeyEvent event{EventClass::kUnannounced, "", message.answers[i + 1], DbIndex()};
-    const ClientId writer(ParseUint64(message.answers[i]).value_or(0));
+  if (has_gap || changed.is_flush) tracking.InvalidateAll();
+  for (const auto& [writer, key] : changed.keys) {
+    const KeyEvent event{EventClass::kUnannounced, "", key, DbIndex()};
     tracking.OnEffect({.db = {}, .args = {}, .events = {&event, 1}, .client = writer});
   }
   tracking.SendBroadcasts();
@@ -115,11 +122,11 @@ bool RemoteListeners::is_needed() const {
 
 MonoUs RemoteListeners::Look() {
   const MonoUs now = state_->parts.now();
-  for (const ShardState* shard : state_->shards) {
-    auto& for_keys = shard->listeners->for_keys_;
+  for (RemoteListeners* peer : peers_) {
+    auto& for_keys = peer->for_keys_;
     const size_t ended =
         std::erase_if(for_keys, [=](const auto& one) { return one.second.until <= now; });
-    if (ended > 0 && for_keys.empty()) shard->parts.shard->feed().Remove(shard->listeners);
+    if (ended > 0 && for_keys.empty()) peer->SetWatching(false);
   }
   std::erase_if(first().for_commands_, [=](const auto& one) { return one.second <= now; });
   first().SetMonitorRelay();
@@ -133,8 +140,8 @@ MonoUs RemoteListeners::Look() {
   if (process().monitors->has_standalone()) listen.args.emplace_back(kCommands);
   for (const ClusterNodeView& node : state_->cluster_map.nodes) {
     if (listen.args.empty() || node.failed) continue;
-    PostTxnMessage(state_, {NodeId(node.id), 0},
-                   {.kind = TxnMessage::Kind::kNodeCall, .steps = {listen}});
+    PostCall(state_, {NodeId(node.id), 0},
+             {.kind = CallMessage::Kind::kNodeCall, .steps = {listen}});
   }
   return is_needed() ? now + kListenRenewUs : MonoUs(INT64_MAX);
 }

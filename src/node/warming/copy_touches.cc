@@ -1,26 +1,15 @@
-#include "node/reads/copy_touches.h"
+#include "node/warming/copy_touches.h"
 
 #include <algorithm>
 #include <utility>
 #include <vector>
 
-#include "base/bytes.h"
 #include "base/cluster_version.h"
-#include "node/shard/txn_link.h"
 
 namespace torc::cluster {
 namespace {
 
-constexpr size_t kTouchBatchBytes = size_t{32} << 10;
-
-// As on the wire. All nodes hash with one seed.
-struct TouchedKey {
-  uint64_t hash;
-  uint32_t db;
-  uint16_t partition;
-  // 0 or 1. An earlier release takes it for the upper half of the partition, and so skips a miss.
-  uint16_t was_missed;
-};
+constexpr size_t kTouchBatchKeys = 2048;
 
 void ConfirmCopy(Keyspace& copies, DbIndex db, PartitionId partition, uint64_t hash) {
   Entry* const entry = copies.sampler().EntryOfHash(db, partition, hash);
@@ -28,7 +17,7 @@ void ConfirmCopy(Keyspace& copies, DbIndex db, PartitionId partition, uint64_t h
     entry->set_clock(copies.pools().s3_fifo().Confirm());
 }
 
-void TouchOwnKeys(const ShardState& state, const std::vector<TouchedKey>& keys) {
+void TouchOwnKeys(const ShardState& state, const std::vector<TouchedKeys::Key>& keys) {
   constexpr size_t kTogether = 64;
   Keyspace& served = state.parts.shard->keyspace();
   const auto sought = [&](size_t i) {
@@ -54,7 +43,31 @@ void TouchOwnKeys(const ShardState& state, const std::vector<TouchedKey>& keys) 
   }
 }
 
+// A batch may come to any shard of the node.
+void TouchKeys(ShardState* state, const TouchedKeys& batch) {
+  std::vector<std::vector<TouchedKeys::Key>> by_shard(state->shards.size());
+  for (const TouchedKeys::Key& key : batch.keys) {
+    if (key.partition < state->groups.size())
+      by_shard[state->owners[key.partition]->parts.shard->index()].push_back(key);
+  }
+  for (size_t shard = 0; shard < by_shard.size(); ++shard) {
+    if (state->shards[shard] == state) {
+      TouchOwnKeys(*state, by_shard[shard]);
+    } else if (!by_shard[shard].empty()) {
+      state->parts.shard->services().router->Notify(
+          shard, [owner = state->shards[shard], keys = std::move(by_shard[shard])] {
+            TouchOwnKeys(*owner, keys);
+          });
+    }
+  }
+}
+
 }  // namespace
+
+CopyTouches::CopyTouches(CallLink* link) : state_(&link->state()) {
+  link->Serve<TouchedKeys>(
+      {}, [this](ShardAddress /*from*/, TouchedKeys&& batch) { TouchKeys(state_, batch); });
+}
 
 void CopyTouches::Add(DbIndex db, const KeyRef& key, const Entry* entry, MonoUs now) {
   const AccessClock& clock = state_->parts.shard->keyspace().pools().ClockOf(db, key.text);
@@ -80,40 +93,17 @@ void CopyTouches::AddKept(MonoUs now) {
 
 void CopyTouches::AddFor(uint16_t node, DbIndex db, const KeyRef& key, bool was_missed,
                          MonoUs now) {
-  std::string& batch = batches_[state_->cluster_map.nodes[node].id];
-  const TouchedKey touched{key.hash, db.value(), key.partition.value(),
-                           static_cast<uint16_t>(was_missed)};
-  batch.append(reinterpret_cast<const char*>(&touched), sizeof(touched));
+  std::vector<TouchedKeys::Key>& batch = batches_[state_->cluster_map.nodes[node].id].keys;
+  batch.push_back({key.hash, db.value(), key.partition.value(), static_cast<uint16_t>(was_missed)});
   due_ = std::min(due_, now + kWaitUs);
-  if (batch.size() >= kTouchBatchBytes) Flush();
+  if (batch.size() >= kTouchBatchKeys) Flush();
 }
 
 void CopyTouches::Flush() {
   due_ = MonoUs(INT64_MAX);
-  for (auto& [node, batch] : std::exchange(batches_, {})) {
-    TxnMessage message{.kind = TxnMessage::Kind::kTouched};
-    message.answers.push_back(std::move(batch));
-    PostTxnMessage(state_, {NodeId(node), static_cast<uint32_t>(state_->parts.shard->index())},
-                   std::move(message));
-  }
-}
-
-void TouchKeys(ShardState* state, std::string_view batch) {
-  std::vector<std::vector<TouchedKey>> by_shard(state->shards.size());
-  for (; batch.size() >= sizeof(TouchedKey); batch.remove_prefix(sizeof(TouchedKey))) {
-    const auto key = LoadLe<TouchedKey>(batch.data());
-    if (key.partition < state->groups.size())
-      by_shard[state->owners[key.partition]->parts.shard->index()].push_back(key);
-  }
-  for (size_t shard = 0; shard < by_shard.size(); ++shard) {
-    if (state->shards[shard] == state) {
-      TouchOwnKeys(*state, by_shard[shard]);
-    } else if (!by_shard[shard].empty()) {
-      state->parts.shard->services().router->Notify(
-          shard, [owner = state->shards[shard], keys = std::move(by_shard[shard])] {
-            TouchOwnKeys(*owner, keys);
-          });
-    }
+  for (const auto& [node, batch] : std::exchange(batches_, {})) {
+    PostCall(state_, {NodeId(node), static_cast<uint32_t>(state_->parts.shard->index())},
+             Pack(batch));
   }
 }
 

@@ -1,6 +1,6 @@
 #pragma once
 
-// TxnPost: carries the messages of transactions (node/txn/) between the shards of all nodes. Those of
+// CallPost: carries the messages of transactions (node/txn/) between the shards of all nodes. Those of
 // a turn for one node share a frame. A long one travels in pieces, no faster than the link takes them,
 // so that it does not push Raft's frames out. Messages arrive in order, or not at all.
 //
@@ -18,12 +18,12 @@
 
 namespace torc::cluster {
 
-class TxnPost {
+class CallPost {
  public:
   // `context` must outlive it.
-  explicit TxnPost(DriverContext* context) : context_(context) {}
+  explicit CallPost(DriverContext* context) : context_(context) {}
 
-  // Takes a shard's kTxn message.
+  // Takes a shard's kCall message.
   void Take(ToConsensus* message);
   // Sends the queued messages, at the end of a turn.
   void Flush(MonoUs now);

@@ -10,15 +10,17 @@
 #include <map>
 #include <string_view>
 #include <utility>
+#include <vector>
 
-#include "node/shard/txn_link.h"
+#include "node/calls/call_link.h"
+#include "node/wire/typed_calls.h"
 
 namespace torc::cluster {
 
 class RemoteListeners final : public EffectSink {
  public:
-  // `state` must outlive it.
-  explicit RemoteListeners(ShardState* state);
+  // `link` must outlive it.
+  explicit RemoteListeners(CallLink* link);
   ~RemoteListeners() override;
   RemoteListeners(const RemoteListeners&) = delete;
   RemoteListeners& operator=(const RemoteListeners&) = delete;
@@ -30,16 +32,16 @@ class RemoteListeners final : public EffectSink {
   // --- With all shards
   // The node wants what the step names, for a while.
   void Listen(NodeId node, const Step& step);
-  // A message of kChanged, kMonitored or kRedirected.
-  void Receive(const TxnMessage& message);
   // Renews what this node wants, and forgets those who have not. Returns when it is due again.
   MonoUs Look();
 
+  // Sends the keys of an invalidation, in RESP, to the nodes that may have the client.
+  void Redirect(ClientId target, std::string_view keys);
+  Peers<RemoteListeners>& peers() { return peers_; }
   // Whether Look has anything to do.
   bool is_needed() const;
   // A flush is told once for all partitions that a turn has flushed.
   void EndTurn();
-  bool wants_keys() const { return !for_keys_.empty(); }
   bool has_flushed() const { return has_flushed_; }
 
  private:
@@ -54,15 +56,18 @@ class RemoteListeners final : public EffectSink {
 
   void OnEffect(const Effect& effect) override;
   void OnUnitEnd(uint64_t unit) override;
-  RemoteListeners& first() const { return *state_->shards[0]->listeners; }
+  RemoteListeners& first() const { return peers_.first(); }
   ProcessServices& process() const { return *state_->parts.shard->services().process; }
-  void Tell(NodeId node, Listener* listener, TxnMessage message);
-  void TakeChanged(const TxnMessage& message);
+  void Tell(NodeId node, Listener* listener, ChangedKeys changed);
+  void TakeChanged(ShardAddress from, const ChangedKeys& changed);
+  // Whether this shard's changes are watched for other nodes. All shards change that together.
+  void SetWatching(bool is_watching);
   void SetMonitorRelay();
 
   ShardState* state_;
+  Peers<RemoteListeners> peers_{state_, this};
   std::map<NodeId, Listener> for_keys_;
-  Words changed_;  // in the unit under way: keys, each behind its writer's id
+  std::vector<ChangedKeys::Key> changed_;  // in the unit under way
   bool has_flushed_ = false;
   // --- The first shard's, for all
   std::map<NodeId, MonoUs> for_commands_;

@@ -1,4 +1,4 @@
-#include "node/replicas/txn_streams.h"
+#include "node/replicas/call_streams.h"
 
 #include <algorithm>
 
@@ -7,7 +7,7 @@
 
 namespace torc::cluster {
 
-bool TxnStreams::Add(const ToConsensus& message, MonoUs now) {
+bool CallStreams::Add(const ToConsensus& message, MonoUs now) {
   constexpr int64_t kFollowsOnBusUs = 100'000;
   const NodeId to(message.number);
   const std::optional<size_t> shard = outbox_->ReachNear(to, message.term.value());
@@ -25,20 +25,20 @@ bool TxnStreams::Add(const ToConsensus& message, MonoUs now) {
   return true;
 }
 
-void TxnStreams::Flush() {
+void CallStreams::Flush() {
   for (auto& [to, frame] : frames_) {
     if (!frame.empty()) outbox_->SendIfNear(to.first, to.second, frame);
     frame.clear();
   }
 }
 
-void TxnStreams::ReleaseRoom(MonoUs now) {
+void CallStreams::ReleaseRoom(MonoUs now) {
   std::erase_if(frames_, [](const auto& item) { return item.second.empty(); });
   std::erase_if(by_bus_until_, [=](const auto& item) { return item.second <= now; });
 }
 
-void TxnStreams::Receive(NodeId from, std::string_view frame, std::vector<ToShard>* out) {
-  ToShard message{.kind = ToShard::Kind::kTxn, .number = from.value()};
+void CallStreams::Receive(NodeId from, std::string_view frame, std::vector<ToShard>* out) {
+  ToShard message{.kind = ToShard::Kind::kCall, .number = from.value()};
   for (ByteReader reader(frame.substr(kStreamMark.size())); reader.remaining() > 0;) {
     const std::string_view bytes = reader.Blob(kFrameBytesMax);
     if (!reader.ok() || bytes.empty()) break;
