@@ -88,7 +88,9 @@ Server::~Server() {
   listeners_.reset();
   proxy_gate_.reset();
   http_.reset();
+  if (consensus_thread_ != nullptr) consensus_thread_->Stop();
   cluster_.reset();
+  consensus_thread_.reset();
   replication_.reset();
   append_log_.reset();
   snapshots_.reset();
@@ -265,10 +267,7 @@ Status Server::Start() {
   listeners_ = std::make_unique<Listeners>(
       loop_.get(),
       [this](Stream stream, Listeners::Kind kind) { AcceptOrAwaitProxy(std::move(stream), kind); });
-  if (cluster_options_.enabled) {
-    AddClusterPorts();
-    last_standalone_client_ = FirstStandaloneClient(entropy_.Seed());
-  }
+  if (cluster_options_.enabled) AddClusterPorts();
   TORC_RETURN_IF_ERROR(listeners_->Open(options_, tls_.port()));
   supervision_.Started();
   TORC_RETURN_IF_ERROR(WatchSignals());
@@ -301,25 +300,19 @@ Status Server::StartShards() {
                                         .clock = ShardClock(),
                                         .options = &options_,
                                         .first_loop = shard_loop_.get(),
-                                        .first_shard = shard_.get()});
+                                        .first_shard = shard_.get(),
+                                        .spins = UsableCores() >= thread_count_});
     if (!others.ok()) return others.status();
     other_shards_ = std::move(others).value();
     shard_loops_ = other_shards_->group().loops;
   }
   logged_shards_.assign(shard_loops_.begin(), shard_loops_.end());
-  std::vector<ClientTable*> tables;
-  for (ShardLoop* loop : shard_loops_) {
-    tables.push_back(&loop->clients());
-    tier_.Serve(&loop->shard(), [loop] { loop->Wake(); });
-  }
+  for (ShardLoop* loop : shard_loops_) tier_.Serve(&loop->shard(), [loop] { loop->Wake(); });
   ProcessServices& process = *shard_->services().process;
   process.server = this;
   process.acl_file = &users_;
   process.entropy = &entropy_;
-  for (size_t i = 0; i < shard_loops_.size(); ++i) {
-    clients_.push_back(std::make_unique<AllClients>(tables, i));
-    process.shards[i]->clients = clients_.back().get();
-  }
+  clients_ = ShareClients(shard_loops_);
   return Status::Ok();
 }
 
@@ -499,7 +492,7 @@ int Server::Run() {
   listeners_->Close();
   proxy_gate_.reset();
   http_.reset();
-  if (cluster_ != nullptr) cluster_->Stop();
+  if (cluster_ != nullptr) consensus_thread_->Stop();
   append_log_->Close();
   for (ShardLoop* loop : shard_loops_) loop->CloseAll();
   // Unfinished copies and snapshots are removed here, since the process may end without destructors.

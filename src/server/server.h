@@ -36,14 +36,15 @@
 #include "host/work_thread.h"
 #include "http/http_port.h"
 #include "loop/all_clients.h"
+#include "loop/shard/cluster_member.h"
 #include "loop/shard/shard_loop.h"
 #include "loop/shard/shard_threads.h"
 #include "net/event_loop.h"
 #include "net/signal_watcher.h"
 #include "net/timer.h"
+#include "node/consensus/consensus_thread.h"
 #include "replication/replication.h"
 #include "replication/replication_options.h"
-#include "server/cluster_member.h"
 #include "server/delayed_flush.h"
 #include "server/disk_tier.h"
 #include "server/listeners.h"
@@ -124,8 +125,8 @@ class Server final : public ServerControl {
   // Whether it could be started, for --check-config.
   Status CheckCluster();
   Status StartCluster();
-  // For forwarding clients' commands; nothing: they are not forwarded.
-  std::optional<NodeAccess> AccessToNodes(bool encrypts);
+  // Hands over what this node leads, and ends the first shard's loop then. A second call ends it at once.
+  void LeaveCluster();
   void StartLog();
   void StartReplication();
   void StartDelayedFlush();
@@ -181,11 +182,11 @@ class Server final : public ServerControl {
   std::vector<LoggedShard*> logged_shards_;  // the same, for the log
   std::vector<std::unique_ptr<AllClients>> clients_;
   uint64_t last_client_ = 0;
-  uint64_t last_standalone_client_ = 0;
   size_t next_shard_ = 0;
-  std::unique_ptr<UserRecord> user_record_;  // of a cluster's node
-  std::unique_ptr<ClusterMember> cluster_;   // null: this is no cluster's node
-  size_t thread_count_ = 1;                  // shards: as `threads` says, or for this machine
+  std::unique_ptr<UserRecord> user_record_;                     // of a cluster's node
+  std::unique_ptr<cluster::ConsensusThread> consensus_thread_;  // likewise
+  std::unique_ptr<ClusterMember> cluster_;                      // null: this is no cluster's node
+  size_t thread_count_ = 1;  // shards: as `threads` says, or for this machine
   std::unique_ptr<Aof> append_log_;
   std::atomic<bool> has_all_keys_ = false;  // for the HTTP port: see HttpSession::Parts
   std::unique_ptr<HttpPort> http_;          // null until the first HTTP client comes
@@ -209,6 +210,7 @@ class Server final : public ServerControl {
   std::optional<Farewell> farewell_;
   std::vector<ClientId> farewell_clients_;  // whose SHUTDOWN waits
   std::unique_ptr<Timer> farewell_look_;
+  bool is_leaving_ = false;
   bool failed_ = false;  // something found after the start makes serving impossible
 };
 

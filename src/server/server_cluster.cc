@@ -3,6 +3,7 @@
 #include <sys/utsname.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "base/key_slot.h"
 #include "base/log.h"
@@ -11,6 +12,7 @@
 #include "config/relative_port.h"
 #include "lsm/lsm_archive.h"
 #include "node/admin/cluster_checks.h"
+#include "node/shared/boot_clock.h"
 #include "server/server.h"
 
 namespace torc {
@@ -136,82 +138,61 @@ Status Server::CheckCluster() {
                                                        : cluster::BusProtection::kSecretOrTls);
 }
 
-std::optional<NodeAccess> Server::AccessToNodes(bool encrypts) {
-  const bool is_needed = cluster_options_.forwards || cluster_options_.crosses_slots ||
-                         cluster_options_.has_standalone_port() || options_.has_memcached_port();
-  if (!is_needed) return std::nullopt;
-  return NodeAccess{.proof = &cluster_->link_proof(),
-                    .tls = [this] { return PeerTls(); },
-                    .for_all_clients = cluster_options_.forwards,
-                    .encrypts = encrypts,
-                    .commands_forwarded = cluster_->commands_forwarded(),
-                    .entropy = &entropy_};
-}
-
 Status Server::StartCluster() {
-  ClusterMember::Parts parts;
-  parts.options = &cluster_options_;
-  for (ShardLoop* loop : shard_loops_) {
-    ClusterMember::Parts::ShardParts& shard = parts.shards.emplace_back();
-    shard.loop = &loop->loop();
-    shard.groups.shard = &loop->shard();
-    shard.groups.options = &engine_options_;
-    shard.groups.commands = &commands_;
-    shard.groups.types = &types_;
-    shard.groups.config = &config_;
-    shard.groups.live = &cluster_options_.live;
-    shard.groups.forwards = cluster_options_.forwards;
-    shard.groups.crosses_slots = cluster_options_.crosses_slots;
-    shard.groups.standalone_port = cluster_options_.standalone_port;
-    shard.groups.write_copies = &cluster_options_.write_copies;
-    shard.groups.counts_slots = &cluster_options_.counts_slots;
-    shard.groups.clock = cluster_clock_.get();
-    shard.groups.snapshots = snapshots_.get();
-    shard.groups.disk = &disk_;
-    shard.groups.open_archive = [this](const std::string& path, uint64_t id) {
-      return OpenLsmArchive(path, id, disk_.keys());
-    };
-    shard.groups.queue = disk_thread_.get();
-    shard.groups.run_alone = [this, loop](std::function<void()> work) {
-      other_shards_ == nullptr ? work() : loop->RunAlone(std::move(work));
-    };
-  }
-  parts.fail = [this] {
+  auto loop = EventLoop::Create();
+  if (!loop.ok()) return loop.status();
+  consensus_thread_ = std::make_unique<cluster::ConsensusThread>(std::move(loop).value(), [this] {
     loop_->Post([this] {
       failed_ = true;
       loop_->RequestStop();
     });
-  };
-  parts.disk = &disk_;
-  parts.plain_disk = &system_disk_;
-  if (cluster::IsDiskless(cluster_options_)) parts.disk = parts.plain_disk = &null_disk_;
-  parts.entropy = &entropy_;
-  parts.clock = cluster_clock_.get();
-  parts.directory = options_.working_directory;
-  parts.bind = options_.bind;
-  parts.port = static_cast<uint16_t>(options_.port);
-  parts.tls_port = static_cast<uint16_t>(tls_.port());
-  const auto tls = tls_.StartBus([this](const TlsContext* changed) { cluster_->SetTls(changed); });
+  });
+  const auto tls =
+      tls_.StartBus([this](const TlsContext* changed) { consensus_thread_->SetTls(changed); });
   if (!tls.ok()) return Status(tls.status()).WithContext("tls-cluster");
-  parts.tls = *tls;
-  const bool encrypts = parts.tls != nullptr;
+  const bool is_diskless = cluster::IsDiskless(cluster_options_);
+  cluster::ConsensusParts consensus{.host = consensus_thread_.get(),
+                                    .options = &cluster_options_,
+                                    .bind = options_.bind,
+                                    .client_port = static_cast<uint16_t>(options_.port),
+                                    .client_tls_port = static_cast<uint16_t>(tls_.port()),
+                                    .tls = *tls,
+                                    .directory = options_.working_directory,
+                                    .disk = &disk_,
+                                    .plain_disk = &system_disk_,
+                                    .entropy = &entropy_,
+                                    .clock = cluster_clock_.get()};
+  if (is_diskless) consensus.disk = consensus.plain_disk = &null_disk_;
   user_record_ =
-      std::make_unique<UserRecord>(parts.disk, parts.directory + "/" + cluster::kDataFolder,
+      std::make_unique<UserRecord>(consensus.disk, consensus.directory + "/" + cluster::kDataFolder,
                                    engine_options_.access.users, &commands_);
   users_.OnFilesInForce(
       [this](const AclUsers& users, bool but_default) { user_record_->Keep(users, but_default); });
-  if (cluster::IsDiskless(cluster_options_))
-    user_record_->UseNotes(
-        PlaceOfNode(cluster_options_, parts.port != 0 ? parts.port : parts.tls_port));
-  parts.users = user_record_.get();
-  cluster_ = std::make_unique<ClusterMember>(std::move(parts));
+  const uint16_t port =
+      consensus.client_port != 0 ? consensus.client_port : consensus.client_tls_port;
+  if (is_diskless) user_record_->UseNotes(PlaceOfNode(cluster_options_, port));
+  consensus.users = user_record_.get();
+  cluster_ = std::make_unique<ClusterMember>(ClusterMember::Parts{
+      .consensus = std::move(consensus),
+      .loops = shard_loops_,
+      .engine_options = &engine_options_,
+      .snapshots = snapshots_.get(),
+      .disk_queue = disk_thread_.get(),
+      .open_archive = [this](const std::string& path,
+                             uint64_t id) { return OpenLsmArchive(path, id, disk_.keys()); },
+      .now = cluster::BootNow,
+      .peer_tls = [this] { return PeerTls(); },
+      .has_memcached_port = options_.has_memcached_port()});
   TORC_RETURN_IF_ERROR(cluster_->Start());
+  consensus_thread_->Start(&cluster_->consensus());
   shard_->info().Add("available", InfoSections::Shown::kByDefault,
                      [this](InfoWriter& out) { cluster_->available().Show(out); });
-  for (size_t i = 0; i < shard_loops_.size(); ++i) {
-    shard_loops_[i]->JoinCluster(&cluster_->groups(i), AccessToNodes(encrypts));
-  }
   return Status::Ok();
+}
+
+void Server::LeaveCluster() {
+  if (std::exchange(is_leaving_, true)) return loop_->RequestStop();
+  cluster_->consensus().Leave([loop = loop_.get()] { loop->RequestStop(); });
 }
 
 }  // namespace torc

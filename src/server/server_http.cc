@@ -27,7 +27,10 @@ void Server::AcceptHttp(Stream stream) {
          .clock = &clock_,
          .serving = &serving_,
          .has_all_keys = &has_all_keys_,
-         .cluster_health = [this] { return cluster_ == nullptr ? nullptr : cluster_->health(); }},
+         .cluster_health =
+             [this] {
+               return cluster_ == nullptr ? nullptr : cluster_->shared_state().health.Get();
+             }},
         options_.io_uring ? HttpPort::Sending::kByRing : HttpPort::Sending::kByWrite);
     if (!port.ok()) {
       return Log(LogLevel::kWarning, "http-port: %s", port.status().message().c_str());

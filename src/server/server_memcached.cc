@@ -11,7 +11,8 @@ void Server::StartDelayedFlush() {
   const auto connect = [this](int descriptor, ShardClient::Sees /*sees*/) {
     Stream stream = Stream::Adopt(loop_.get(), descriptor);
     if (!stream.open()) return;
-    const ClientId id(cluster_options_.enabled ? ++last_standalone_client_ : ++last_client_);
+    const ClientId id =
+        cluster_options_.enabled ? cluster_->NextStandaloneClient() : ClientId(++last_client_);
     shard_loop_->Serve(std::move(stream), id);
     Session& session = shard_loop_->clients().Find(id)->session();
     session.user = nullptr;

@@ -131,7 +131,7 @@ Status Server::SaveAndStop(const ShutdownRequest& request) {
   }
   serving_ = false;
   if (cluster_ != nullptr && !request.now) {
-    cluster_->Leave();
+    LeaveCluster();
   } else {
     // What is answered from now on would not be in the snapshot.
     shard_->gate().has_ended = true;

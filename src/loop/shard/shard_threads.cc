@@ -19,8 +19,19 @@ int PartitionCountFor(int64_t threads) {
   return threads <= 1 ? 1 : static_cast<int>(threads) * kPartitionsPerShard;
 }
 
+std::vector<std::unique_ptr<AllClients>> ShareClients(std::span<ShardLoop* const> loops) {
+  std::vector<ClientTable*> tables;
+  for (ShardLoop* loop : loops) tables.push_back(&loop->clients());
+  std::vector<std::unique_ptr<AllClients>> directories;
+  for (ShardLoop* loop : loops) {
+    directories.push_back(std::make_unique<AllClients>(tables, loop->shard().index()));
+    loop->shard().services().clients = directories.back().get();
+  }
+  return directories;
+}
+
 ShardThreads::ShardThreads(const Parts& parts)
-    : pool_(parts.count, UsableCores() >= parts.count),
+    : pool_(parts.count, parts.spins),
       first_loop_(parts.first_loop),
       pins_(parts.options->pin_threads) {}
 
@@ -31,7 +42,7 @@ StatusOr<std::unique_ptr<ShardThreads>> ShardThreads::Create(const Parts& parts)
   group.shards.push_back(parts.first_shard);
   group.loops.push_back(parts.first_loop);
   for (size_t i = 1; i < parts.count; ++i) {
-    auto loop = EventLoop::Create();
+    auto loop = parts.new_loop(i);
     if (!loop.ok()) return loop.status();
     Member& member = out->members_.emplace_back();
     member.loop = std::move(loop).value();
@@ -50,11 +61,7 @@ StatusOr<std::unique_ptr<ShardThreads>> ShardThreads::Create(const Parts& parts)
 ShardThreads::~ShardThreads() {
   Stop();
   first_loop_->Part();
-  for (Member& member : members_) {
-    member.shard_loop.reset();
-    member.shard.reset();
-    member.loop.reset();
-  }
+  while (!members_.empty()) members_.pop_back();
 }
 
 void ShardThreads::Start() {
@@ -69,7 +76,9 @@ void ShardThreads::Start() {
 }
 
 void ShardThreads::Stop() {
-  for (Member& member : members_) member.loop->RequestStop();
+  for (Member& member : members_) {
+    if (member.thread.joinable()) member.loop->RequestStop();
+  }
   for (Member& member : members_) {
     if (member.thread.joinable()) member.thread.join();
   }

@@ -3,10 +3,13 @@
 // ShardThreads: the shards beside the first, each with a loop and a thread of its own.
 
 #include <cstddef>
+#include <functional>
 #include <memory>
+#include <span>
 #include <thread>
 #include <vector>
 
+#include "loop/all_clients.h"
 #include "loop/shard/shard_loop.h"
 #include "net/event_loop.h"
 #include "torc/status.h"
@@ -16,6 +19,9 @@ namespace torc {
 // How many partitions a data set of one process needs: with one shard one, and then no key's slot
 // is computed; otherwise enough to deal them evenly.
 int PartitionCountFor(int64_t threads);
+
+// Gives each shard a directory of the clients of all. `loops`: by index. The result must outlive their turns.
+std::vector<std::unique_ptr<AllClients>> ShareClients(std::span<ShardLoop* const> loops);
 
 class ShardThreads {
  public:
@@ -29,6 +35,10 @@ class ShardThreads {
     const ServerOptions* options;
     ShardLoop* first_loop;
     Shard* first_shard;
+    // Whether threads may spin while they wait for one another.
+    bool spins = false;
+    std::function<StatusOr<std::unique_ptr<EventLoop>>(size_t shard)> new_loop =
+        [](size_t /*shard*/) { return EventLoop::Create(); };
   };
   // All parts must outlive it. The first shard joins the group as well.
   static StatusOr<std::unique_ptr<ShardThreads>> Create(const Parts& parts);

@@ -17,36 +17,19 @@ namespace {
 
 constexpr int64_t kFormerProcessUs = 3'000'000;
 
-ConsensusParts WithHost(ConsensusParts parts, DriverHost* host) {
-  parts.host = host;
-  return parts;
-}
-
 }  // namespace
 
-ConsensusThread::ConsensusThread(ConsensusParts parts, std::function<void()> fail)
-    : fail_(std::move(fail)), consensus_(WithHost(std::move(parts), this)) {}
-
-Status ConsensusThread::Recover(const LogRestorer::LoadBase& load,
-                                const LogRestorer::Restore& restore) {
-  auto loop = EventLoop::Create();
-  if (!loop.ok()) return loop.status();
-  loop_ = std::move(loop).value();
-  return consensus_.Recover(load, restore);
-}
-
-Status ConsensusThread::Start(const std::function<void(const SharedChange&)>& follow) {
-  TORC_RETURN_IF_ERROR(consensus_.Start(follow));
+void ConsensusThread::Start(Consensus* consensus) {
+  consensus_ = consensus;
   tick_ = std::make_unique<Timer>(loop_.get(), [] {});
   thread_ = std::thread([this] { Main(); });
-  return Status::Ok();
 }
 
 void ConsensusThread::Stop() {
   if (!thread_.joinable()) return;
   loop_->RequestStop();
   thread_.join();
-  consensus_.Stop();
+  consensus_->Stop();
 }
 
 void ConsensusThread::SetTls(const TlsContext* tls) {
@@ -55,10 +38,10 @@ void ConsensusThread::SetTls(const TlsContext* tls) {
 
 void ConsensusThread::Main() {
   pthread_setname_np(pthread_self(), "torc-consensus");
-  ArmTimer(consensus_.Turn());
+  ArmTimer(consensus_->Turn());
   while (!loop_->stop_requested()) {
     loop_->RunOnce(EventLoop::Wait::kForEvent);
-    ArmTimer(consensus_.Turn());
+    ArmTimer(consensus_->Turn());
     loop_->EndTurn();
   }
 }

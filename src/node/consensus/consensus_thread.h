@@ -1,12 +1,13 @@
 #pragma once
 
-// ConsensusThread: runs Consensus on a thread of its own, with the machine's clocks, TCP, and threads
-// for the disk. So however long a command runs on a shard, heartbeats go on.
+// ConsensusThread: the server's DriverHost. It runs Consensus on a thread of its own, with the machine's
+// clocks, TCP, and threads for the disk. So however long a command runs on a shard, heartbeats go on.
 
 #include <functional>
 #include <memory>
 #include <string>
 #include <thread>
+#include <utility>
 
 #include "net/event_loop.h"
 #include "net/timer.h"
@@ -15,18 +16,17 @@
 
 namespace torc::cluster {
 
-class ConsensusThread final : private DriverHost {
+class ConsensusThread final : public DriverHost {
  public:
-  // `parts.host` is set here. `fail` ends the process with an error, from any thread.
-  ConsensusThread(ConsensusParts parts, std::function<void()> fail);
-  ~ConsensusThread() { Stop(); }
+  // `loop` is the thread's. `fail` ends the process with an error, from any thread.
+  ConsensusThread(std::unique_ptr<EventLoop> loop, std::function<void()> fail)
+      : fail_(std::move(fail)), loop_(std::move(loop)) {}
   ConsensusThread(const ConsensusThread&) = delete;
   ConsensusThread& operator=(const ConsensusThread&) = delete;
 
-  // These forward to Consensus. Start also starts the thread, and Stop joins it.
-  Status Recover(const LogRestorer::LoadBase& load, const LogRestorer::Restore& restore);
-  Status Start(const std::function<void(const SharedChange&)>& follow);
-  void Leave(std::function<void()> left) { consensus_.Leave(std::move(left)); }
+  // `consensus` has started. It must be destroyed after Stop, and before its host.
+  void Start(Consensus* consensus);
+  // Joins the thread, tells the other nodes, and ends the log in order.
   void Stop();
   // The certificate was changed: the bus's new connections use another context. Thread-safe.
   void SetTls(const TlsContext* tls);
@@ -53,7 +53,7 @@ class ConsensusThread final : private DriverHost {
 
   std::function<void()> fail_;
   std::unique_ptr<EventLoop> loop_;
-  Consensus consensus_;
+  Consensus* consensus_ = nullptr;
   Bus* bus_ = nullptr;  // consensus_ owns it
   std::unique_ptr<Timer> tick_;
   MonoUs armed_for_{INT64_MAX};

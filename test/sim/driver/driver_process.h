@@ -1,8 +1,7 @@
 #pragma once
 
-// DriverProcess: a node as the server puts it together: Consensus, the write-ahead log, and for each
-// shard a ShardLoop with its ShardGroups and its forwarder. Its threads take their turns as events,
-// and each can be held up by itself.
+// DriverProcess: a node of the server's own ShardThreads and ClusterMember, on a simulated host. No thread is
+// started: they take their turns as events, and each can be held up by itself.
 
 #include <functional>
 #include <memory>
@@ -10,10 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "loop/all_clients.h"
-#include "loop/shard/shard_loop.h"
-#include "node/consensus/consensus.h"
-#include "node/groups/shard_groups.h"
+#include "loop/shard/cluster_member.h"
+#include "loop/shard/shard_threads.h"
 #include "sim/driver/sim_host.h"
 #include "sim/driver/sim_socket.h"
 #include "sim/driver/sim_tier.h"
@@ -32,7 +29,7 @@ class DriverProcess {
   DriverProcess& operator=(const DriverProcess&) = delete;
 
   SimHost& host() { return host_; }
-  const Node& node() const { return consensus_->node(); }
+  const Node& node() const { return member_->consensus().node(); }
   // A new connection to the port of clients, or to standalone-port.
   void Accept(SimSocket socket, bool is_standalone);
   // As SIGTERM does. `stopped` is called when the log is closed, and has to end the process.
@@ -52,30 +49,20 @@ class DriverProcess {
   size_t UsedBytes() const;
   // Of the partition's keys and intents; 0 unless it is served here.
   size_t ServedBytesOf(PartitionId partition);
-  uint64_t snapshot_bytes() const { return consensus_->snapshot_bytes(); }
-  size_t hint_bytes() { return available_.items().hint_bytes; }
-  const SharedNodeState& shared_state() const { return shared_state_; }
-  std::shared_ptr<const ClusterHealth> health() const { return shared_state_.health.Get(); }
+  uint64_t snapshot_bytes() const { return member_->consensus().snapshot_bytes(); }
+  size_t hint_bytes() { return member_->available().items().hint_bytes; }
+  const SharedNodeState& shared_state() const { return member_->shared_state(); }
+  std::shared_ptr<const ClusterHealth> health() const { return shared_state().health.Get(); }
 
  private:
   struct Thread {
     SimTime turn_at = kNever;
     SimTime held_until{0};
   };
-  struct ShardSide {
-    Shard* shard = nullptr;
-    std::unique_ptr<EventLoop> events;
-    std::unique_ptr<ShardLoop> loop;
-    std::unique_ptr<AllClients> clients;
-    ShardPort port;
-    std::unique_ptr<ShardGroups> groups;
-  };
 
-  ShardSide& SideOf(PartitionId partition);
+  size_t ShardOwning(PartitionId partition);
   void MakeShards();
-  void MakeGroups();
-  ConsensusParts PartsOfConsensus();
-  Status Start();
+  ClusterMember::Parts PartsOfMember();
   void Wake(size_t thread) { TurnAt(thread, world_->now() + world_->Delay(30)); }
   void TurnAt(size_t thread, SimTime at);
   SimTime TimerFor(MonoUs due);
@@ -94,20 +81,18 @@ class DriverProcess {
   std::unique_ptr<SimTier> tier_ =
       world_->has_tier ? std::make_unique<SimTier>(world_, machine_) : nullptr;
   TestShard first_shard_;
-  std::vector<std::unique_ptr<Shard>> other_shards_;
-  SharedNodeState shared_state_;
-  LinkProof link_proof_{"", "torc", &host_};
-  AvailableNode available_{"torc", *first_shard_.shard().services().process, RunAvailableForm};
   SnapshotSettings snapshot_settings_;
   InlineWorkQueue snapshot_queue_;
   Snapshots snapshots_;
   ServerOptions server_options_;
-  std::unique_ptr<ShardPool> pool_;  // null: there is one shard
-  std::vector<ShardSide> sides_;
-  std::unique_ptr<Consensus> consensus_;
+  std::unique_ptr<EventLoop> first_events_;
+  std::unique_ptr<ShardLoop> first_loop_;
+  std::unique_ptr<ShardThreads> other_shards_;  // null: there is one shard
+  std::vector<ShardLoop*> loops_;
+  std::vector<std::unique_ptr<AllClients>> clients_;
+  std::unique_ptr<ClusterMember> member_;
   size_t next_shard_ = 0;
   uint64_t last_client_ = 0;
-  uint64_t last_standalone_client_ = FirstStandaloneClient(host_.Seed());
   bool is_leaving_ = false;
 };
 
