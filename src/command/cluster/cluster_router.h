@@ -32,6 +32,12 @@ class ClusterRouter {
                                      const Command* /*unobserved*/) {
     return nullptr;
   }
+  // Whether RouteOf, called next, will leave the call to another node, shard or a transaction. Then this shard's
+  // memory is no reason to refuse it.
+  virtual bool LeavesToOthers(const Session& /*session*/, const Command& /*command*/,
+                              Argv /*argv*/) {
+    return false;
+  }
   // The error for a route of kRedirect: "MOVED 42 10.0.0.1:6379". Valid until the next call.
   virtual std::string_view Redirection(const Session& session, const Route& route) = 0;
   // How a call runs that has just got a route for which Route::HasOwnForm.

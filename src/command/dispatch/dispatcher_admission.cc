@@ -79,6 +79,15 @@ bool RunsElsewhere(const Services& services, const Session& session, const KeyRe
          &services.process->dataset->Owner(key.partition) != services.keyspace;
 }
 
+// Whether others will run the call. A huge one does not count: forwarding it takes a second copy.
+bool OnlyPassesThrough(const Services& services, const Session& session, const Command& command,
+                       Argv argv) {
+  const bool is_huge =
+      !IsSmall(argv) && ArgumentBytes(argv) > services.eviction->budget().limit_bytes() / 32;
+  return services.cluster_router != nullptr && !is_huge &&
+         services.cluster_router->LeavesToOthers(session, command, argv);
+}
+
 void ReplyNotRun(const Services& services, Session& session, const Command& command,
                  const Route& route, ReplyWriter& reply) {
   if (services.stats != nullptr) ++services.stats->by_command[command.index].rejected_calls;
@@ -193,6 +202,7 @@ bool Dispatcher::RoomFor(Session& session, const Command& command, Argv argv, Re
     return true;
   // How much a client may queue is limited by client-query-buffer-limit.
   if ((CallFlags(*services_, session, command, argv) & kDenyOom) == 0) return true;
+  if (OnlyPassesThrough(*services_, session, command, argv)) return true;
   if (outcome == Eviction::Outcome::kFull &&
       MakeRoomInOwnPool(*services_, session.db, command, argv))
     return true;

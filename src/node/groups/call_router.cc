@@ -96,6 +96,21 @@ const Services* CallRouter::AdmitsRead(Session& session, const KeyRef& key,
   return &state_->parts.shard->services();
 }
 
+bool CallRouter::LeavesToOthers(const Session& session, const Command& command, Argv argv) {
+  if (state_->available.in_use() && !state_->available.AreAllStrong(session.db, command, argv))
+    return false;
+  int slot = kNoSlot;
+  const bool runs_queue = command.Has(kRunsQueue) && session.transaction != nullptr;
+  if (!(runs_queue ? SlotOfQueue(*session.transaction, &slot)
+                   : SlotOfCall(command, argv, {}, &slot)))
+    return true;
+  if (slot == kNoSlot) return false;
+  const PartitionId partition = state_->PartitionOfSlot(slot);
+  // Another shard of this node may have keys to evict where this one has none.
+  return !state_->GroupOf(partition).leading ||
+         (!state_->Holds(partition) && state_->parts.shard->eviction().may_evict());
+}
+
 ClusterRouter::Form CallRouter::FormOf(Route::Kind route, const Command& command) const {
   if (route == Route::Kind::kCurrent) return {&command, &calls_->local_reads().services()};
   return {state_->parts.available->FormOf(command).form.get()};

@@ -43,6 +43,7 @@ class CallRouter final : public ClusterRouter {
   Route RouteOf(Session& session, const Command& command, Argv argv, const KeyRef& hint) override;
   const Services* AdmitsRead(Session& session, const KeyRef& key,
                              const Command* unobserved) override;
+  bool LeavesToOthers(const Session& session, const Command& command, Argv argv) override;
   std::string_view Redirection(const Session& session, const Route& route) override;
   Form FormOf(Route::Kind route, const Command& command) const override;
   Route ReadCopy(Session& session, const Command& command, Argv argv, Route route) override;

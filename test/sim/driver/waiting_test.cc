@@ -250,17 +250,28 @@ TEST_CASE_FIXTURE(Quiet,
 
 TEST_CASE_FIXTURE(Quiet,
                   "a full cache without a quorum says that it is down, and not that it is full") {
-  Waits it([](DriverWorld* world) { world->memory_bytes_max = 4 << 20; });
+  std::vector<std::string> available_prefixes;
+  SUBCASE("with strong keys alone") {}
+  SUBCASE("beside available keys") {
+    available_prefixes = {"cart:"};
+  }
+  Waits it([&](DriverWorld* world) {
+    world->memory_bytes_max = 4 << 20;
+    world->options.available_prefixes = available_prefixes;
+  });
   // Keys without a time to live cannot be evicted.
-  for (int i = 0; it.Ask(0, {"SET", std::to_string(i), std::string(40'000, 'x')}) == "OK"; ++i) {
+  const std::string own = "{" + it.KeyLedBy(0) + "}";
+  for (int i = 0; it.Ask(0, {"SET", own + std::to_string(i), std::string(40'000, 'x')}) == "OK";
+       ++i) {
     REQUIRE(i < 1000);
     it.world.RunFor(20'000);
   }
-  CHECK(it.Ask(0, {"SET", "k", "v"}).starts_with("OOM"));
+  CHECK(it.Ask(0, {"SET", own, "v"}).starts_with("OOM"));
   for (const size_t machine : {1U, 2U}) it.cluster.Kill(machine, DriverCluster::kForGood);
   it.world.RunFor(3'000'000);
   REQUIRE_FALSE(it.cluster.process(0)->shared_state().rations_keys);
   CHECK(it.Ask(0, {"SET", "k", "v"}).starts_with("CLUSTERDOWN"));
+  CHECK(it.Ask(0, {"MSET", "a", "v", "b", "v"}).starts_with("CLUSTERDOWN"));
 }
 
 }  // namespace
