@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "command/index_control.h"
+#include "node/driver_bug.h"
 #include "node/groups/shard_groups.h"
 #include "store/tier/keyspace_tier.h"
 
@@ -136,7 +137,8 @@ void ThreadMoves::Switch(PartitionId partition, ShardGroups& target) {
   new_group.committed_index = old_group.committed_index;
   process.indexes->NoteMoved(partition);
   // Both at once: were one held up, the partition would count as overhead, and keys be evicted for it.
-  if (!from.parts.shard->eviction().may_evict()) return;
+  if (!from.parts.shard->eviction().may_evict() || IsPlanted(DriverBug::kMovedKeysUnweighed))
+    return;
   for (ShardGroups* shard : {groups_, &target})
     shard->shared_eviction_.Weigh(*process.dataset, from.parts.now());
 }

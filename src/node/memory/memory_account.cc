@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "node/driver_bug.h"
+
 namespace torc::cluster {
 
 int64_t MemoryAccount::Overhead(int64_t rest_bytes, bool moves, MonoUs now) {
@@ -12,7 +14,7 @@ int64_t MemoryAccount::Overhead(int64_t rest_bytes, bool moves, MonoUs now) {
     least_rest_ = {INT64_MAX, least_rest_[0]};
     had_moves_ = {false, had_moves_[0]};
   }
-  had_moves_[0] |= moves;
+  had_moves_[0] |= moves && !IsPlanted(DriverBug::kSnapshotTakenForBurst);
   least_rest_[0] = std::min(least_rest_[0], rest_bytes);
   return std::min(least_rest_[0], least_rest_[1]);
 }
@@ -66,9 +68,14 @@ MemoryAccount::Verdict MemoryAccount::Look(const Figures& figures, MonoUs now) {
   // both, to well below the level at which writers wait.
   const int64_t tails = is_over ? std::min(figures.transit_bytes, LogBytesMin(limit)) : 0;
   int64_t room = std::min(mark - data - overhead, limit - counted - reserve / 3 - tails);
-  const bool has_shrunk = data < std::exchange(last_data_bytes_, data);
+  const int64_t shrunk = std::exchange(last_data_bytes_, data) - data;
+  const bool has_shrunk = shrunk > 0;
+  if (has_shrunk) unseen_bytes_ = std::max<int64_t>(unseen_bytes_ - shrunk, 0);
+  lacked_bytes_ = -room;
   // While this node was stalled it has asked nobody for room.
-  waited_us_ += std::min(now - std::exchange(looked_at_, now), kStallUs);
+  const int64_t passed_us = std::min(now - std::exchange(looked_at_, now), kStallUs);
+  // An election takes longer than eviction, and then there is somebody to ask.
+  waited_us_ += figures.lacks_leaders ? passed_us / 10 : passed_us;
   if (!is_over || has_shrunk || !figures.is_current) waited_us_ = 0;
   is_stuck_ = is_stuck_ ? room < 0 : waited_us_ >= kPatienceUs;
 
@@ -77,6 +84,17 @@ MemoryAccount::Verdict MemoryAccount::Look(const Figures& figures, MonoUs now) {
   return {.room_bytes = room < limit / 4 ? std::optional(room) : std::nullopt,
           .holds_writers = is_over && !is_stuck_,
           .is_stuck = is_stuck_};
+}
+
+int64_t MemoryAccount::Demand(int64_t wanted_bytes, MonoUs now) {
+  // Then the demand may have been lost, or have gone to a former leader.
+  constexpr int64_t kRepeatUs = 250'000;
+  if (now >= demanded_at_ + kRepeatUs || IsPlanted(DriverBug::kUnseenEvictionAskedAgain))
+    unseen_bytes_ = 0;
+  const int64_t bytes = std::min(wanted_bytes, std::max<int64_t>(lacked_bytes_ - unseen_bytes_, 0));
+  unseen_bytes_ += bytes;
+  if (bytes > 0) demanded_at_ = now;
+  return bytes;
 }
 
 }  // namespace torc::cluster

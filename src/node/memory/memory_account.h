@@ -34,12 +34,13 @@ class MemoryAccount {
   struct Figures {
     int64_t limit_bytes = 0;  // maxmemory, not 0
     int64_t used_bytes = 0;
-    int64_t data_bytes = 0;     // keys and copies
-    int64_t stale_bytes = 0;    // part of data_bytes: copies that are dropped or lagging
-    int64_t transit_bytes = 0;  // entries kept for other nodes, or not yet applied
-    int64_t backlog_bytes = 0;  // part of transit_bytes: entries not yet applied
-    bool moves = false;         // partitions are being sent or received
-    bool is_current = true;     // the shards have applied all they were sent up to the last Look
+    int64_t data_bytes = 0;      // keys and copies
+    int64_t stale_bytes = 0;     // part of data_bytes: copies that are dropped or lagging
+    int64_t transit_bytes = 0;   // entries kept for other nodes, or not yet applied
+    int64_t backlog_bytes = 0;   // part of transit_bytes: entries not yet applied
+    bool moves = false;          // partitions are being sent or received
+    bool is_current = true;      // the shards have applied all they were sent up to the last Look
+    bool lacks_leaders = false;  // some partitions here have nobody who could evict from them
   };
   struct Verdict {
     // By how much keys may grow; negative: they must shrink. Nothing: the node is far from full.
@@ -49,6 +50,10 @@ class MemoryAccount {
     bool is_stuck = false;
   };
   Verdict Look(const Figures& figures, MonoUs now);
+  // How much of `wanted_bytes`, a part of the last verdict's lack of room, the leaders may be asked to evict
+  // now. A node whose copies lag sees no eviction, and would ask for the same again and again. So what it
+  // has asked for counts as freed for a while.
+  int64_t Demand(int64_t wanted_bytes, MonoUs now);
 
   // The memory recently used by writes in flight; 1.5 times this is kept free.
   int64_t reserve_bytes() const { return reserve_bytes_; }
@@ -81,6 +86,9 @@ class MemoryAccount {
   // it.
   int64_t ceiling_bytes_ = INT64_MAX;
   int64_t last_data_bytes_ = 0;
+  int64_t lacked_bytes_ = 0;  // by the last verdict
+  int64_t unseen_bytes_ = 0;  // demanded, and the data has not shrunk by them
+  MonoUs demanded_at_;
   MonoUs looked_at_;
   int64_t waited_us_ = 0;  // since the data last shrank, or no writer had to wait
   bool is_stuck_ = false;

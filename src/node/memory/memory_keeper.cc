@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "node/driver_bug.h"
 #include "node/wire/messages.h"
 #include "node/wire/unit_codec.h"
 #include "store/tier/tier.h"
@@ -32,9 +33,11 @@ bool BeginsWithPart(const ReplicatedLog& log) {
   return first.kind == LogEntry::Kind::kEffects && IsUnitPart(first.payload);
 }
 
+// Evictions do not show in such a copy. A learner that is still being filled needs its room.
 bool IsStaleCopy(const Replica& replica) {
+  const ReplicaState& state = replica.state();
   return replica.group() != kTopologyGroup && replica.role() != Role::kPrimary &&
-         replica.state().IsVoter() && (!replica.state().has_caught_up || replica.state().IsStale());
+         (state.IsStale() || (state.IsVoter() && !state.has_caught_up));
 }
 
 uint64_t GivableBytesOf(const SharedNodeState& state, size_t partition) {
@@ -251,6 +254,7 @@ MemoryAccount::Figures MemoryKeeper::Measure(int64_t used_bytes, int64_t log_byt
   figures.transit_bytes += unsaved_bytes;
   figures.is_current &= unsaved_bytes < kCheckpointBacklogBytes;
   for (const auto& [group, replica] : parts_.groups->replicas()) {
+    figures.lacks_leaders |= group != kTopologyGroup && !replica->primary().has_value();
     // A snapshot may come before the replica has noticed that it is behind.
     if (!IsStaleCopy(*replica) && !parts_.receiver->Receives(group)) continue;
     figures.stale_bytes +=
@@ -339,7 +343,7 @@ bool MemoryKeeper::Look(bool may_cut, MonoUs now) {
     if (std::exchange(peer.is_heard, false)) peer.heard_at = now;
   }
   // Else it would count as writes in flight, and keys would be evicted to keep that much free.
-  if (HoldsSnapshot()) NoteMove(now);
+  if (HoldsSnapshot() && !IsPlanted(DriverBug::kSnapshotTakenForBurst)) NoteMove(now);
   const AllocatorStats memory = limit == 0 ? AllocatorStats() : parts_.read_memory();
   const auto used = static_cast<int64_t>(memory.allocated_bytes);
   const int64_t log_bytes = LimitLogs(used, may_cut, now);
@@ -364,6 +368,7 @@ bool MemoryKeeper::Look(bool may_cut, MonoUs now) {
       (was_written_ || *verdict.room_bytes < 0)) {
     // Report only a fraction: the effect of the previous report may not show here yet.
     room = std::max(*verdict.room_bytes / (is_time ? 2 : 4), -used / 50);
+    if (*room < 0) room = -account_.Demand(-*room, now);
     was_written_ = false;
   }
   if (is_time) {

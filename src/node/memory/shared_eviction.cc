@@ -64,17 +64,10 @@ void SharedEviction::NoteServed(int64_t bytes) {
   PassOnLimit();
 }
 
-// A shard that serves no keys has none to give up. It must not refuse what is for other nodes, or
-// for partitions that are down.
-bool SharedEviction::OnlyPassesWritesOn() const {
-  return eviction_->may_evict() && served_->tier() == nullptr && !available_->in_use() &&
-         served_->usage().data_bytes() == 0;
-}
-
 void SharedEviction::PassOnLimit() {
   const bool rations = shared_state_->rations_keys.load(std::memory_order_relaxed);
-  eviction_->Ration({.key_bytes_max = static_cast<size_t>(limits_.LowestBytes()),
-                     .replaces_budget = rations || OnlyPassesWritesOn()});
+  eviction_->Ration(
+      {.key_bytes_max = static_cast<size_t>(limits_.LowestBytes()), .replaces_budget = rations});
 }
 
 bool SharedEviction::Step(MonoUs now) {

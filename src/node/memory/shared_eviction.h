@@ -53,7 +53,6 @@ class SharedEviction {
   void Weigh(const Dataset& dataset, MonoUs now);
 
  private:
-  bool OnlyPassesWritesOn() const;
   void PassOnLimit();
 
   Eviction* eviction_;

@@ -3,8 +3,10 @@
 #include <utility>
 
 #include "base/progress.h"
+#include "command/index_control.h"
 #include "command/services.h"
 #include "features/scripting/scripting.h"
+#include "node/driver_bug.h"
 #include "node/shared/boot_clock.h"
 #include "persist/cold_import.h"
 #include "persist/rdb_file.h"
@@ -79,6 +81,9 @@ Status LoadCheckpoint(Disk* disk, const std::string& path, const Services& servi
                     .with_system = true,
                     .now = UnixMs(services.process->clock->WallMs()),
                     .add_function = FunctionAdder(services),
+                    .add_index = IsPlanted(DriverBug::kIndexFromCheckpoint)
+                                     ? IndexAdder(services.process->indexes)
+                                     : nullptr,
                     .cold_archive = &archived});
   const MonoUs began_at = BootNow();
   ProgressLog log;

@@ -16,6 +16,7 @@ class FullNode {
     figures.used_bytes = figures.data_bytes + figures.transit_bytes + other_bytes;
     return account_.Look(figures, now_);
   }
+  int64_t Demand(int64_t wanted_bytes) { return account_.Demand(wanted_bytes, now_); }
 
   MemoryAccount::Figures figures{.limit_bytes = 1000 * kMb, .data_bytes = 950 * kMb};
   int64_t other_bytes = 20 * kMb;
@@ -32,6 +33,25 @@ TEST_CASE("keys have the room that overhead leaves below the mark") {
   CHECK(node.Look().room_bytes == -5 * kMb);
   node.figures.data_bytes = 100 * kMb;
   CHECK_FALSE(node.Look().room_bytes.has_value());
+}
+
+TEST_CASE("a node that sees no eviction asks for its lack only once in a while") {
+  FullNode node;
+  node.figures.data_bytes += 5 * kMb;
+  for (const int64_t expected_mb : {2, 2, 1, 0, 0}) {
+    node.Look(25);
+    CHECK(node.Demand(2 * kMb) == expected_mb * kMb);
+  }
+  SUBCASE("the demand may have been lost") {
+    node.Look(200);
+  }
+  SUBCASE("it was met, and the keys have grown again") {
+    node.figures.data_bytes -= 5 * kMb;
+    node.Look(25);
+    node.figures.data_bytes += 5 * kMb;
+    node.Look(25);
+  }
+  CHECK(node.Demand(2 * kMb) == 2 * kMb);
 }
 
 TEST_CASE("a burst of other memory costs no key, and one that lasts does") {
@@ -154,6 +174,15 @@ TEST_CASE("writers wait for a second in vain, and then no more until there was r
   CHECK_FALSE(verdict.holds_writers);
   node.figures.data_bytes = 940 * kMb;
   CHECK_FALSE(node.Look().is_stuck);
+}
+
+TEST_CASE("writers wait for an election before they are refused, but not for ever") {
+  FullNode node;
+  node.figures.data_bytes += 50 * kMb;
+  node.figures.lacks_leaders = true;
+  for (int i = 0; i < 50; ++i) REQUIRE(node.Look(100).holds_writers);
+  for (int i = 0; i < 50; ++i) node.Look(100);
+  CHECK(node.Look(100).is_stuck);
 }
 
 TEST_CASE("a node's own stall does not count as waiting in vain") {

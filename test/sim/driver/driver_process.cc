@@ -203,8 +203,10 @@ void DriverProcess::ShardTurn(size_t index) {
     return other_shards_ == nullptr ? 0 : other_shards_->group().world.lent_count();
   };
   const uint64_t lent_before = lent_count();
+  host_.BeginWork();
   loop.loop().RunOnce(EventLoop::Wait::kDontWait);
   loop.Turn();
+  HoldUp(index, host_.EndWork());
   if (host_.TakeShardTurn()) ShowTurn();
   if (loop.NextWait() == EventLoop::Wait::kDontWait) Wake(index);
   if (lent_count() == lent_before) return;

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "command/index_control.h"
 #include "loop/shard/cluster_member.h"
 #include "loop/shard/shard_threads.h"
 #include "sim/driver/sim_host.h"
@@ -45,6 +46,9 @@ class DriverProcess {
   std::optional<uint64_t> DigestOf(const std::string& key);
   // Whether a lock, an intent or a decision is left here.
   bool HasTransactions();
+  bool HasStalledIndex() {
+    return !first_shard_.shard().services().process->indexes->StalledBuild().empty();
+  }
   // What the process would have allocated by itself: keys, logs and snapshots, and a constant for the rest.
   size_t UsedBytes() const;
   // Of the partition's keys and intents; 0 unless it is served here.

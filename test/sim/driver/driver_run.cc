@@ -179,13 +179,14 @@ void StallSnapshot(Simulation* it) {
     if (has_stalled || it->cluster.process(machine)->snapshot_bytes() < much_bytes) return;
     has_stalled = true;
     it->cluster.Tell(machine, "has part of a snapshot, and the others are suspended");
+    const int64_t stall_us = it->world.rng.Between(2'000'000, 4'500'000);
     for (size_t other = 0; other < it->cluster.size(); ++other) {
       if (other != machine && it->cluster.process(other) != nullptr)
-        it->cluster.Suspend(other, 2'400'000);
+        it->cluster.Suspend(other, stall_us);
     }
   };
   it->cluster.Kill(0, 2'000'000);
-  it->world.RunFor(7'000'000);
+  it->world.RunFor(9'000'000);
   it->world.after_turn = nullptr;
 }
 
@@ -193,6 +194,7 @@ void StallSnapshot(Simulation* it) {
 DriverResult RunFullCache(uint64_t seed) {
   constexpr int64_t kPagesThatFit = 400;
   const bool has_tier = seed % 5 == 0;
+  const bool has_checkpoints = seed % 10 == 3;
   const bool stalls_snapshot = seed % 5 == 2;
   const int64_t page_bytes = has_tier ? 600 : 40'000;
   Simulation it(seed, [=](DriverWorld* world) {
@@ -202,6 +204,7 @@ DriverResult RunFullCache(uint64_t seed) {
     world->has_tier = has_tier;
     world->memory_bytes_max = has_tier ? INT64_MAX / 1024 : kPagesThatFit * page_bytes;
     world->disk_bytes_max = 700'000;
+    if (has_checkpoints) world->work_step_us = 100;
     world->options.live.move_slowdown_percent = LiveOptions().move_slowdown_percent;
   });
   DriverFaults faults(&it, Workload::kForwarding, std::nullopt);
@@ -211,7 +214,7 @@ DriverResult RunFullCache(uint64_t seed) {
   MemoryWatch watch(&it.world);
   it.Found();
   index_clients.Start();
-  pages.Start(kPagesThatFit * (seed % 10 == 3 ? 14 : 3) / 2);
+  pages.Start(kPagesThatFit * (has_checkpoints ? 14 : 3) / 2);
   jobs.Start();
   it.clients.Start(2, {.across_slots = 0.6, .forwarded = 0.2, .think_us_max = 120'000});
   if (!has_tier) watch.Start();

@@ -135,6 +135,8 @@ class DriverWorld {
   uint64_t dropped_count = 0;
   uint64_t frame_count = 0;    // but for gossip
   int64_t command_cpu_us = 0;  // the CPU time that shards report; no time passes for it
+  // What the work between two looks at the clock takes, in a shard's turn. The shard is held up for so long.
+  int64_t work_step_us = 0;
   int64_t network_us = 200;
   double frame_loss = 0;  // of all kinds
   std::vector<DriverMachine> machines;

@@ -6,6 +6,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -38,6 +39,9 @@ class SimHost final : public DriverHost, public Clock, public Entropy {
   void ResetPeers();
   // Whether a shard's replicas have had a turn since the last call.
   bool TakeShardTurn() { return std::exchange(has_streamed_, false); }
+  // Between these two the shards' clock runs ahead by DriverWorld::work_step_us for each look. Returns how far.
+  void BeginWork() { worked_us_ = 0; }
+  int64_t EndWork() { return std::exchange(worked_us_, std::nullopt).value_or(0); }
 
   // --- DriverHost
   MonoUs Mono() override { return world_->machines[machine_].clock.Mono(world_->now()); }
@@ -60,7 +64,10 @@ class SimHost final : public DriverHost, public Clock, public Entropy {
   // --- Clock and Entropy
   int64_t WallMs() override { return Wall().value(); }
   int64_t WallUs() override { return Wall().value() * 1000; }
-  int64_t MonoNs() override { return Mono().value() * 1000; }
+  int64_t MonoNs() override {
+    if (worked_us_.has_value()) *worked_us_ += world_->work_step_us;
+    return (Mono().value() + worked_us_.value_or(0)) * 1000;
+  }
   uint64_t Seed() override { return world_->rng.Next(); }
 
  private:
@@ -76,6 +83,7 @@ class SimHost final : public DriverHost, public Clock, public Entropy {
   SimTransport* transport_ = nullptr;  // Consensus owns it
   std::vector<SimStreams*> streams_;   // likewise; by shard
   bool has_streamed_ = false;
+  std::optional<int64_t> worked_us_;
 };
 
 }  // namespace torc::cluster::sim

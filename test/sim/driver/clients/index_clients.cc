@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <memory>
 
+#include "sim/driver/driver_process.h"
+
 namespace torc::cluster::sim {
 namespace {
 
@@ -41,6 +43,11 @@ void IndexClients::Stop() {
 void IndexClients::GoOn() {
   world_->After(world_->rng.Between(1, kBetweenIndexCallsUsMax), [this] {
     if (is_stopped_) return;
+    for (size_t i = 0; i < world_->machines.size(); ++i) {
+      DriverProcess* const process = world_->machines[i].process;
+      if (process != nullptr && process->HasStalledIndex())
+        world_->Violate("the build of an index makes no progress at " + HostOf(i));
+    }
     world_->rng.Chance(0.6) ? Count() : Query();
     GoOn();
   });
