@@ -104,11 +104,11 @@ class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedSh
   // clients are answered for keys that other nodes lead, too; without it they are told where to go.
   void JoinCluster(cluster::ShardGroups* groups, std::optional<NodeAccess> access);
 
-  // --- BusyHost: shard_loop_busy.cc
+  // --- BusyHost: shard_loop_yield.cc
   void StopOthers() override;
   void ServeOthers() override;
   bool may_yield() const override;
-  void Yield() override;  // shard_loop_yield.cc
+  void Yield() override;
   bool stop_requested() const override;
 
   // The commands that are parked for these causes are tried again.
@@ -159,9 +159,12 @@ class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedSh
   // What the replies of `work`, just run, wait for in a cluster.
   void HoldForGroups(const Work& work);
 
-  // --- Long commands: shard_loop_yield.cc, shard_loop_busy.cc
-  // A whole turn within the one whose command yields.
+  // --- Long commands: shard_loop_yield.cc
+  // A turn within a command that takes long, of this shard or of one that has borrowed it; on the thread
+  // that runs the command.
   void TurnWithin();
+  // In place of BeginTurn, while `serves_busy`.
+  void BeginBusyTurn();
   // Wakes the commands that any shard has parked for these causes, and serves blocked clients.
   void WakeEverywhere(WaitCauses causes);
   void WakeHere(WaitCauses causes);
@@ -172,9 +175,6 @@ class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedSh
   // in hand.
   void BecomeBusy();
   void EndBusy();
-  // One round of this loop within a command that takes long, of its own or of a shard that has
-  // borrowed it; on the thread that runs the command.
-  void ServeWithinBusy();
   // Some shard's command, which has all shards to itself, takes so long that others are served
   // within it: only what may run then does.
   bool serves_busy() const { return !shard_->gate().busy.empty(); }

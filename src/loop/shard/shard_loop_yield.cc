@@ -1,8 +1,14 @@
-// Commands that yield (command/yield/yielder.h): a whole turn of the loop runs on the stack of one, with
-// its background work and all. What stands back is tried again when it is done, before its own
-// client's next command.
+// A command that takes long lets others be served by turns of the loop on its own stack: one over large
+// values yields (command/yield/yielder.h), and a slow script has the others hear BUSY.
 //
-// With several shards only what runs at its client's own shard or over borrowed ones, or was taken
+// The execute phase may have been in the middle of a batch. What ran before the command is finished first;
+// what comes behind it goes back to where it came from, to be parsed again. So the command's own connection
+// is the only one in hand, and it reads nothing until it is done: its arguments lie where they were received.
+//
+// A script has all shards to itself. The others stand still, so this thread turns their loops, too: every
+// client hears BUSY, and SCRIPT KILL may come from anywhere.
+//
+// Of the other commands only what runs at its client's own shard or over borrowed ones, or was taken
 // out of its batch, yields. Shards that were borrowed are given back meanwhile, and the next turn
 // among those who want shards is waited for: so the shards are everybody's in between, and know for
 // themselves which of their keys are locked. A shard whose command yields lends itself as always;
@@ -14,6 +20,38 @@
 #include "node/groups/put_aside.h"
 
 namespace torc {
+
+void ShardLoop::BecomeBusy() {
+  const Work current = batch_.CutAtCurrent([this](Connection& connection) { Ready(&connection); });
+  if (log_.attached()) HoldReplies();
+  SendReplies();
+  for (const Work& work : batch_.works()) Finish(work);
+  batch_.KeepOnly(current);
+  long_command_.Begin(current.connection);
+}
+
+void ShardLoop::EndBusy() {
+  if (long_command_.TakeYield()) WakeEverywhere({WaitCause::kLongCommand});
+  const auto [client, became_ready] = long_command_.End(remote_.spare_slots());
+  if (became_ready) Ready(client);
+}
+
+void ShardLoop::StopOthers() {
+  if (pool_ != nullptr && !shard_->exclusive()) borrower_.BorrowMore(borrower_.all());
+}
+
+void ShardLoop::ServeOthers() {
+  const cluster::ShardGroups::PutAside command(groups_);
+  const bool is_first = long_command_.client() == nullptr;
+  if (groups_ != nullptr) is_first ? HoldForGroups(batch_.current()) : groups_->DropTouches();
+  if (is_first) BecomeBusy();
+  if (pool_ == nullptr) return TurnWithin();
+  for (ShardLoop* loop : pool_->loops) loop->TurnWithin();
+}
+
+bool ShardLoop::stop_requested() const {
+  return (pool_ == nullptr ? *loop_ : *pool_->loops[0]->loop_).stop_requested();
+}
 
 bool ShardLoop::may_yield() const {
   return !serves_busy() && long_command_.may_yield();
@@ -49,12 +87,29 @@ void ShardLoop::TurnWithin() {
   const EventLoop::NestedTurn turn = loop_->BeginNestedTurn();
   Outbox::Suspended suspended = shard_->outbox().Suspend();
   loop_->RunOnce(EventLoop::Wait::kDontWait);
-  BeginTurn();
+  // Beside a script there is no background work, and nothing that changes data.
+  const bool only_answers = serves_busy();
+  only_answers ? BeginBusyTurn() : BeginTurn();
+  // One round: what a client has sent beyond it comes with the next.
   if (!ready_.empty()) ExecuteReady();
-  EndTurn();
+  if (!only_answers) {
+    EndTurn();
+  } else if (pool_ != nullptr) {
+    remote_.Flush();
+  }
   shard_->outbox().Resume(std::move(suspended));
   loop_->EndNestedTurn(turn);
   batch_ = std::move(outer);
+}
+
+void ShardLoop::BeginBusyTurn() {
+  if (log_.BeginTurn(shard_->now())) ReleaseHeld();
+  if (pool_ != nullptr) {
+    // Nobody waits for shards now: what these clients want is refused.
+    for (Connection* connection : std::exchange(*borrower_.ReleaseWaiting(), {})) Ready(connection);
+    remote_.Receive();
+  }
+  CollectOutput();
 }
 
 void ShardLoop::WakeEverywhere(WaitCauses causes) {
