@@ -1,4 +1,4 @@
-// Any bytes as a transaction's message or record, and as the unit of a log entry: either refused,
+// Any bytes as a call between shards or a transaction's record, and as the unit of a log entry: either refused,
 // or encoded again in no more bytes, which decode to the same.
 #include <concepts>
 #include <cstddef>
@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "node/wire/call_message.h"
+#include "node/wire/typed_calls.h"
 #include "node/wire/unit_codec.h"
 
 namespace torc::cluster {
@@ -26,6 +27,17 @@ void CheckCodec(std::string_view bytes, std::optional<T> (*decode)(std::string_v
   if constexpr (std::equality_comparable<T>) TORC_CHECK(again == value, "and the same value");
   TORC_CHECK(!decode(encoded + '\0'), "a byte too many is noticed");
   TORC_CHECK(!decode(encoded.substr(0, encoded.size() - 1)), "and so is a missing one");
+}
+
+template <typename... Calls>
+void CheckTypedCalls(std::string_view bytes) {
+  const auto check = [&](auto call) {
+    std::optional<CallMessage> message = DecodeCallMessage(bytes);
+    if (!message || message->kind != call.kKind || !Unpack(*std::move(message), &call)) return;
+    decltype(call) again;
+    TORC_CHECK(Unpack(Pack(call), &again) && again == call, "a call comes back as it was packed");
+  };
+  (check(Calls()), ...);
 }
 
 void CheckUnit(std::string_view bytes) {
@@ -54,6 +66,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
   CheckCodec(bytes, DecodeHandedInterests, EncodeHandedInterests);
   CheckCodec(bytes, DecodeKeyList, EncodeKeyList);
   CheckCodec(bytes, DecodeNodeFigures, EncodeNodeFigures);
+  CheckTypedCalls<RelayedEvents, ChangedKeys, MonitorLine, RedirectedKeys, KeyLeaseAsk,
+                  KeyLeaseGrant, KeyLeaseRevoke, KeyLeaseReturn, WarmKeys, TouchedKeys>(bytes);
   CheckUnit(bytes);
   return 0;
 }

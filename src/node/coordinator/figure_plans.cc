@@ -14,13 +14,6 @@
 namespace torc::cluster {
 namespace {
 
-// True once the nodes' replies are there. This node's is the first.
-bool HasAsked(Stage& stage) {
-  if (stage.number() > 0) return true;
-  stage.OnNodes(Stage::Nodes::kAllThatAnswer, Step::Op::kNodeCommand, stage.call().args);
-  return false;
-}
-
 using NamedValues = std::vector<std::pair<std::string_view, std::string_view>>;
 
 NamedValues PairsOf(std::string_view reply) {
@@ -117,7 +110,7 @@ bool HasTallies(Stage& stage, WithPrefixes with_prefixes) {
 }  // namespace
 
 void PlanHotkeysChange(Stage& stage) {
-  if (!HasAsked(stage)) return;
+  if (!stage.HasAsked(Stage::Nodes::kAllThatAnswer)) return;
   std::vector<std::string>& answers = stage.answers();
   // This node may have started after the others began to track.
   const auto stopped = std::ranges::find(answers, "+OK\r\n");
@@ -127,7 +120,7 @@ void PlanHotkeysChange(Stage& stage) {
 }
 
 void PlanHotkeysGet(Stage& stage) {
-  if (!HasAsked(stage)) return;
+  if (!stage.HasAsked(Stage::Nodes::kAllThatAnswer)) return;
   std::vector<std::string_view> reports;
   int64_t count = 0;
   for (const std::string& answer : stage.answers()) {
@@ -147,7 +140,7 @@ void PlanHotkeysGet(Stage& stage) {
 }
 
 void PlanUsage(Stage& stage) {
-  if (!HasAsked(stage)) return;
+  if (!stage.HasAsked(Stage::Nodes::kAllThatAnswer)) return;
   stage.ReplyBy([&](ReplyWriter& reply) {
     const MergedMaps users = Merged(ViewsOf(stage.answers()));
     reply.Map(users.size());

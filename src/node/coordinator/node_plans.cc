@@ -18,10 +18,7 @@ using Nodes = Stage::Nodes;
 
 // True once the nodes' replies are there, and none is an error. This node's is the first.
 bool HasAllReplies(Stage& stage, Nodes nodes) {
-  if (stage.number() == 0) {
-    stage.OnNodes(nodes, Step::Op::kNodeCommand, stage.call().args);
-    return false;
-  }
+  if (!stage.HasAsked(nodes)) return false;
   std::erase(stage.answers(), "");
   return !stage.PassesOnError();
 }
@@ -89,9 +86,7 @@ void PlanEverywhere(Stage& stage) {
 
 // Integers are added. Else the first reply counts that is no error.
 void PlanAnywhere(Stage& stage) {
-  if (stage.number() == 0) {
-    return stage.OnNodes(Nodes::kAll, Step::Op::kNodeCommand, stage.call().args);
-  }
+  if (!stage.HasAsked(Nodes::kAll)) return;
   std::vector<std::string>& answers = stage.answers();
   std::erase(answers, "");
   int64_t sum = 0;
@@ -287,9 +282,8 @@ void AwaitSharedText(Stage& stage, std::string reply) {
 }
 
 void PlanSharedText(Stage& stage) {
-  if (stage.number() == 0)
-    return stage.OnNodes(Nodes::kThis, Step::Op::kNodeCommand, stage.call().args);
-  if (!stage.PassesOnError()) AwaitSharedText(stage, std::move(stage.answers()[0]));
+  if (stage.HasAsked(Nodes::kThis) && !stage.PassesOnError())
+    AwaitSharedText(stage, std::move(stage.answers()[0]));
 }
 
 }  // namespace

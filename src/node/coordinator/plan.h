@@ -105,6 +105,11 @@ class Stage {
   // nothing, and so may overtake others.
   enum class Nodes : uint8_t { kThis, kAll, kAllThatAnswer, kAllThatReport, kAllButFailed };
   void OnNodes(Nodes nodes, Step::Op op, Words args);
+  // In the first stage has those nodes run the call itself, and returns false. This node's reply is the first.
+  bool HasAsked(Nodes nodes) {
+    if (number() == 0) OnNodes(nodes, Step::Op::kNodeCommand, call_->args);
+    return number() > 0;
+  }
   // In place of steps: others are served before the next stage of long work.
   void Yield() { yields_ = true; }
   // The following stages are those of another plan.

@@ -1,6 +1,6 @@
 #pragma once
 
-// CallPost: carries the messages of transactions (node/txn/) between the shards of all nodes. Those of
+// CallPost: carries calls (calls/call_link.h) between the shards of all nodes. Those of
 // a turn for one node share a frame. A long one travels in pieces, no faster than the link takes them,
 // so that it does not push Raft's frames out. Messages arrive in order, or not at all.
 //

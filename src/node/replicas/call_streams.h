@@ -1,6 +1,6 @@
 #pragma once
 
-// CallStreams: carries a shard's short transaction messages on its own streams, so that they cross no
+// CallStreams: carries a shard's short calls on its own streams, so that they cross no
 // thread and share a system call with Raft's frames. A turn's messages for one shard are one frame.
 // Whatever could delay Raft is left to the node's bus (driver/call_post.h).
 

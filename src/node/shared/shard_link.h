@@ -126,7 +126,7 @@ struct ToConsensus {
     kRead,      // term, number: confirm that this node is still the leader
     kAwaitAll,  // term, number: report when all reachable copies have this unit
     kPublish,   // payload: EncodeMessage
-    kCall,      // number: the target node; term: its shard; payload: a transaction message
+    kCall,      // number: the target node; term: its shard; payload: a CallMessage
     kPaused,    // term; number: of the kPause
     kStopped,
     kSaveBegan,        // number: of the request; the snapshot has the units before this message
