@@ -168,9 +168,9 @@ void RemoteRequests::ServeScript(RemoteBatch& batch, RemoteBatch::Request& reque
   // While the client waits, its user changes only with all shards borrowed.
   const Session& client = static_cast<Connection*>(request.origin)->session();
   const bool must_wait =
-      groups_ != nullptr &&
-      (groups_->pausing() ||
-       (groups_->has_locks() && groups_->router().IsLocked(*request.command, request.args)));
+      groups_ != nullptr && (!groups_->state().groups.paused().empty() ||
+                             (!groups_->state().locks.empty() &&
+                              groups_->router().IsLocked(*request.command, request.args)));
   Visit(visitor_, request);
   const AclUser* const own_user = std::exchange(visitor_.user, client.user);
   request.is_sent_back =
@@ -188,7 +188,7 @@ void RemoteRequests::HoldServed(RemoteBatch& batch) {
   // The first request stands for the batch.
   if (batch.size() > 0 && (batch.begin()->client.value() & kStandaloneClientBit) != 0)
     groups_->load().NoteBound();
-  if (const uint64_t ticket = groups_->EndRun(false); ticket != 0) {
+  if (const uint64_t ticket = groups_->run().End(false); ticket != 0) {
     batch.tickets.push_back(ticket & ~CommitWaits::kTicketBit);
   }
   groups_->HandOver();
@@ -261,11 +261,12 @@ bool RemoteRequests::BeginSleep() {
   // What is late runs as soon as no key is locked any more, and none waits for another node.
   const KeyspaceTier* const tier = shard_->keyspace().tier();
   const bool reads_disk =
-      tier != nullptr && (tier->reads().has_jobs() ||
-                          (groups_ != nullptr && groups_->router().available().reads_disk()));
-  const bool late_may_run = !shard_->keyspace().locks().keys_are_locked() &&
-                            !(late_awaits_keys_ && reads_disk) &&
-                            (groups_ == nullptr || (!groups_->pausing() && !groups_->has_locks()));
+      tier != nullptr &&
+      (tier->reads().has_jobs() || (groups_ != nullptr && groups_->state().available.reads_disk()));
+  const bool late_may_run =
+      !shard_->keyspace().locks().keys_are_locked() && !(late_awaits_keys_ && reads_disk) &&
+      (groups_ == nullptr ||
+       (groups_->state().groups.paused().empty() && groups_->state().locks.empty()));
   if (has_late() && !borrower_->wants_all() && late_may_run) return false;
   borrower_->BeginSleep();
   if (exchange_->idle() && borrower_->MaySleep()) return true;
@@ -286,17 +287,19 @@ bool RemoteRequests::MustBeLateNow(const RemoteBatch::Request& request) {
 bool RemoteRequests::AwaitsKeys(Session& visitor, const RemoteBatch::Request& request) const {
   visitor.db = request.db;
   if (request.command->is_on_available_keys)
-    return groups_->router().available().MustWait(request.db, *request.command, request.args);
+    return groups_->state().available.MustWait(request.db, *request.command, request.args);
   return WaitCauseOf(ReadinessOf(shard_->services(), visitor, *request.command, request.args,
                                  request.key)) != WaitCause::kNone;
 }
 
 bool RemoteRequests::AwaitsCluster(const RemoteBatch::Request& request) const {
   if (groups_ == nullptr || request.command->is_on_available_keys) return false;
-  if (groups_->has_locks() && groups_->router().AwaitsLock(*request.command, request.args))
+  if (!groups_->state().locks.empty() &&
+      groups_->router().AwaitsLock(*request.command, request.args))
     return true;
-  if (!groups_->pausing()) return false;
-  return request.key.text.data() == nullptr || groups_->IsPaused(request.key.partition);
+  if (groups_->state().groups.paused().empty()) return false;
+  return request.key.text.data() == nullptr ||
+         groups_->state().groups.paused().Has(request.key.partition);
 }
 
 bool RemoteRequests::MakeLate(const RemoteBatch& batch, RemoteBatch::Request& request) {

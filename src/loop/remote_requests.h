@@ -116,8 +116,9 @@ class RemoteRequests final : private Exchange::Handler {
   bool MustBeLate(const RemoteBatch::Request& request) {
     return (!late_clients_.empty() || shard_->keyspace().locks().keys_may_delay() ||
             request.command->Has(kMayYield) ||
-            (groups_ != nullptr && (groups_->pausing() || groups_->has_locks() ||
-                                    request.command->is_on_available_keys))) &&
+            (groups_ != nullptr &&
+             (!groups_->state().groups.paused().empty() || !groups_->state().locks.empty() ||
+              request.command->is_on_available_keys))) &&
            MustBeLateNow(request);
   }
   bool MustBeLateNow(const RemoteBatch::Request& request);

@@ -57,7 +57,7 @@ void ShardBorrower::Return() {
   shard_->SendBroadcasts();
   const bool exclusive = shards_ == world_->all();
   log_->HandOver();
-  if (groups_ != nullptr) groups_->EndBorrow();
+  if (groups_ != nullptr) groups_->run().EndBorrow();
   if (exclusive) shard_->SetExclusive(false);
   shard_->GiveBack(borrowed_);
   borrowed_.clear();

@@ -10,6 +10,7 @@
 // unit id and end with OnUnitEnd.
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string_view>
 #include <vector>
@@ -57,7 +58,8 @@ struct Effect {
   Cause cause = Cause::kCommand;
   ClientId client{};
   uint64_t unit = 0;
-  bool is_message = false;  // PUBLISH: nothing has changed, but replicas pass it on
+  bool is_message = false;            // PUBLISH: nothing has changed, but replicas pass it on
+  std::optional<PartitionId> only{};  // a flush or a swap is limited to this partition
 };
 
 // Sinks run inside the execute phase of their shard and must not call back into the keyspace.

@@ -22,6 +22,10 @@ class KeyspaceUndo {
   // keeps the changes.
   void Undo(std::vector<UndoImage> images);
   void Forget(std::vector<UndoImage> images);
+  // Forgets what is in the log: the images of commands that have changed nothing.
+  void ForgetLogged() {
+    if (!log()->empty()) Forget(log()->TakeAll());
+  }
   // Like Keyspace::BeforeWrite, but records no undo image. Returns the log to which the caller must
   // add a patch, or null if none is needed.
   UndoLog* BeforePatch(DbIndex db, PartitionId partition, Entry* entry);

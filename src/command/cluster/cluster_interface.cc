@@ -71,6 +71,17 @@ bool ClusterMap::IsLedHere(int slot) const {
   return primary != kNobody && nodes[primary].myself;
 }
 
+uint16_t ClusterMap::PrimaryOf(PartitionId partition) const {
+  if (primaries.empty()) return kNobody;
+  const uint16_t primary = primaries[partition.value()];
+  return primary != kNobody && !nodes[primary].failed ? primary : kNobody;
+}
+
+bool ClusterMap::PrimaryElsewhere(PartitionId partition) const {
+  const uint16_t primary = PrimaryOf(partition);
+  return primary != kNobody && !nodes[primary].myself;
+}
+
 size_t ClusterMap::SlotsWithoutPrimary() const {
   if (primaries.empty()) return kSlotCount;
   size_t count = 0;

@@ -106,6 +106,9 @@ struct ClusterMap {
 
   bool Has(const ClusterFeature& feature) const { return version >= feature.since; }
   bool IsLedHere(int slot) const;
+  // The place of the partition's leader; kNobody if it is unknown, or has failed.
+  uint16_t PrimaryOf(PartitionId partition) const;
+  bool PrimaryElsewhere(PartitionId partition) const;
   // The place of the nearest other node with a copy of the partition; kNobody if none is up. Among
   // equally near ones a node of this one's zone is chosen, and then the leader.
   uint16_t NearestCopy(PartitionId partition) const;

@@ -58,13 +58,13 @@ class ClusterRouter {
   // --- While it runs
   // Whether the command may read a key of this partition that it has not named, as SORT does.
   virtual bool AdmitsLookup(PartitionId /*partition*/) { return true; }
-  // Why a call of the script may not run: scripts stay within one slot.
-  virtual std::string_view RefusalInScript(DbIndex /*db*/, const Command& /*command*/,
+  // Why a call of the script, in its own session, may not run: scripts stay within their caller's slot.
+  virtual std::string_view RefusalInScript(const Session& /*script*/, const Command& /*command*/,
                                            Argv /*argv*/) {
     return {};
   }
   // The same for a script that is tried in its slot: false if the call has to be coordinated.
-  virtual bool StaysInSlot(DbIndex /*db*/, const Command& /*command*/, Argv /*argv*/) {
+  virtual bool StaysInSlot(const Session& /*script*/, const Command& /*command*/, Argv /*argv*/) {
     return false;
   }
 

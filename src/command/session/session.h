@@ -92,6 +92,7 @@ struct Session {
   bool takes_attributes = false;   // CLIENT CAPA attributes
   bool asking = false;
   ReadLevel reads;
+  int slot = kNoSlot;       // in a cluster: of the command in hand, and of its script's calls
   bool reads_copy = false;  // the command in hand may read a copy of what another node leads
   WriteCopies write_copies = WriteCopies::kConfigured;
   bool encrypted = false;   // its client speaks TLS

@@ -116,7 +116,7 @@ bool ScriptRun::StaysInTrial(const Command& command) const {
   }
   const Services& services = context_->services;
   if (context_->is_in_slot)
-    return !keys_.empty() && services.cluster_router->StaysInSlot(session_->db, command, argv_);
+    return !keys_.empty() && services.cluster_router->StaysInSlot(*session_, command, argv_);
   if (IsObserved(services, *session_, command, argv_)) return false;
   // The first declared key has brought the script here.
   const uint32_t position = command.has_one_key ? FirstKeyPosition(command, argv_.size()) : 0;
@@ -169,7 +169,7 @@ std::string_view ScriptRun::RefusalOf(const Command& command) {
   ClusterRouter* const cluster = context_->services.cluster_router;
   return cluster == nullptr || remote_ != nullptr || context_->is_in_slot
              ? std::string_view()
-             : cluster->RefusalInScript(session_->db, command, argv_);
+             : cluster->RefusalInScript(*session_, command, argv_);
 }
 
 std::string_view ScriptRun::Execute() {

@@ -85,14 +85,13 @@ Route NodeForwarder::AwaitReplies(Connection& connection) {
 }
 
 bool NodeForwarder::Leads(const NodeLink& link, int slot) const {
-  const uint16_t place = parts_.groups->PrimaryOf(slot);
-  return place != ClusterMap::kNobody &&
-         parts_.groups->cluster_map().nodes[place].name == link.node();
+  const uint16_t place = PrimaryOf(slot);
+  return place != ClusterMap::kNobody && state_.map().nodes[place].name == link.node();
 }
 
 bool NodeForwarder::IsInVain(const Call& call) const {
   return !call.goes_to_nearest && !call.goes_to_any_owner && !call.place.in_doubt &&
-         parts_.groups->calls().IsDown(call.hash_slot);
+         (call.hash_slot != kNoSlot && state_.IsDown(state_.PartitionOfSlot(call.hash_slot)));
 }
 
 bool NodeForwarder::MustAwait(const Connection& connection, NodeLink::Use use) const {
@@ -101,7 +100,7 @@ bool NodeForwarder::MustAwait(const Connection& connection, NodeLink::Use use) c
   if (awaited == 0) return false;
   const bool is_strict = parts_.options->pipeline_order == PipelineOrder::kStrict;
   return is_strict || use != NodeLink::Use::kShares || calls.own != nullptr || calls.parked > 0 ||
-         calls.is_sent_back || calls.roles != parts_.groups->role_changes();
+         calls.is_sent_back || calls.roles != state_.groups.role_changes();
 }
 
 Route NodeForwarder::RouteLocal(Connection& connection, const Command& command, Route route) {
@@ -117,11 +116,10 @@ Route NodeForwarder::RouteLocal(Connection& connection, const Command& command, 
 }
 
 bool NodeForwarder::HasWatchMoved(const Connection& connection, int called_slot) const {
-  const cluster::ShardGroups& groups = *parts_.groups;
   const ForwardedCalls& calls = connection.forwarded;
   const auto has_left_here = [&](const auto& watched) {
     const int slot = KeySlot(watched.second.record->key).value();
-    return slot == called_slot || !groups.cluster_map().IsLedHere(slot);
+    return slot == called_slot || !state_.map().IsLedHere(slot);
   };
   const auto has_left_there = [&](int slot) {
     return slot == called_slot || !Leads(*calls.own, slot);
@@ -252,7 +250,7 @@ Route NodeForwarder::Forward(Connection& connection, const Command& command, Arg
   Session& session = connection.session();
   // A client that watches keys on another node would need a second dedicated link to block.
   if (command.Has(kBlocking) && connection.forwarded.watches) return route;
-  const cluster::ShardAvailable& available = parts_.groups->router().available();
+  const cluster::ShardAvailable& available = state_.available;
   const bool is_available =
       available.in_use() && available.AreAllAvailable(session.db, command, argv);
   const Call call = {
@@ -307,7 +305,7 @@ const NodeLink::Caller* NodeForwarder::CallerOf(const Session& session, WriteCop
                                                         : std::string_view(session.user->name());
   const ReadLevel reads = parts_.groups->router().ReadLevelOf(session);
   const bool reads_nearest =
-      reads.copies == ReadCopies::kNearest && parts_.groups->cluster_map().Has(kFeatureSites);
+      reads.copies == ReadCopies::kNearest && state_.map().Has(kFeatureSites);
   const auto nearest_age_ms = reads_nearest ? std::optional(reads.age_ms_max) : std::nullopt;
   const NodeLink::Caller* const last = last_caller_;
   if (last != nullptr && last->user == user && last->db == session.db &&
@@ -328,9 +326,9 @@ const NodeLink::Caller* NodeForwarder::CallerOf(const Session& session, WriteCop
 
 void NodeForwarder::NoteAwaited(Connection& connection, int slot) {
   ForwardedCalls& calls = connection.forwarded;
-  if (calls.awaited++ == 0) calls.roles = parts_.groups->role_changes();
+  if (calls.awaited++ == 0) calls.roles = state_.groups.role_changes();
   calls.slot_bits |= BitOfSlot(slot);
-  const bool is_led_here = slot != kNoSlot && parts_.groups->cluster_map().IsLedHere(slot);
+  const bool is_led_here = slot != kNoSlot && state_.map().IsLedHere(slot);
   calls.is_sent_back = is_led_here || (calls.is_sent_back && calls.awaited > 1);
   connection.session().forwards = true;
   ++uncounted_;
@@ -390,8 +388,8 @@ void NodeForwarder::Flush() {
 void NodeForwarder::TakeReplies() {
   if (links_.empty() && parked_.empty()) [[likely]]
     return;
-  if (seen_roles_ != parts_.groups->role_changes()) {
-    seen_roles_ = parts_.groups->role_changes();
+  if (seen_roles_ != state_.groups.role_changes()) {
+    seen_roles_ = state_.groups.role_changes();
     shared_.clear();
     retry_due_ = true;
   }
@@ -466,8 +464,7 @@ void NodeForwarder::Disconnect(const Call& call) {
 void NodeForwarder::Park(Call call, Buffer command) {
   if (HasLostClient(call)) return Disconnect(call);
   const int64_t now_ns = NowNs();
-  if (call.give_up_ns == 0)
-    call.give_up_ns = now_ns + parts_.groups->calls().failover_wait_us() * kNsPerUs;
+  if (call.give_up_ns == 0) call.give_up_ns = now_ns + state_.failover_wait_us() * kNsPerUs;
   if (now_ns >= call.give_up_ns || IsInVain(call)) return GiveUp(call);
   ++call.client->forwarded.parked;
   parked_.push_back({.call = call, .command = std::move(command)});

@@ -173,8 +173,13 @@ class NodeForwarder final : public Forwarder {
   // Ends the links to nodes that have failed, or do not answer the handshake.
   void EndHopeless();
   int64_t NowNs() const;
+  // The place of the slot's leader in the cluster map's nodes; kNobody if unknown.
+  uint16_t PrimaryOf(int slot) const {
+    return state_.map().PrimaryOf(state_.PartitionOfSlot(slot));
+  }
 
   Parts parts_;
+  const cluster::ShardState& state_ = parts_.groups->state();
   Timer retry_;
   StampLanes lanes_;
   bool retry_due_ = false;

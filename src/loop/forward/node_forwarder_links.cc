@@ -13,22 +13,21 @@ NodeLink* NodeForwarder::LinkFor(const Call& call) {
   ForwardedCalls& calls = call.client->forwarded;
   const bool is_shared = call.use == NodeLink::Use::kShares;
   if (!is_shared && calls.own != nullptr) return calls.own;
-  uint16_t place = call.goes_to_nearest ? parts_.groups->NearestCopyOf(call.hash_slot)
-                                        : parts_.groups->PrimaryOf(call.hash_slot);
+  uint16_t place = call.goes_to_nearest
+                       ? state_.map().NearestCopy(state_.PartitionOfSlot(call.hash_slot))
+                       : PrimaryOf(call.hash_slot);
   if (call.goes_to_any_owner && (!call.goes_to_nearest || place == ClusterMap::kNobody)) {
     // If none is left, this node stands in.
-    const std::vector<ClusterNodeView>& nodes = parts_.groups->cluster_map().nodes;
+    const std::vector<ClusterNodeView>& nodes = state_.map().nodes;
     const auto self = std::ranges::find_if(nodes, &ClusterNodeView::myself);
     place =
-        parts_.groups->router()
-            .available()
-            .OwnerElsewhere(call.hash_slot)
+        state_.available.OwnerElsewhere(call.hash_slot)
             .value_or(self == nodes.end() ? place : static_cast<uint16_t>(self - nodes.begin()));
   }
   if (place == ClusterMap::kNobody) return nullptr;
   NodeLink* const link = LinkTo(place, is_shared);
   if (link == nullptr || link->settling()) return nullptr;
-  link->has_long_rounds = parts_.groups->cluster_map().Has(kFeatureTransactions);
+  link->has_long_rounds = state_.map().Has(kFeatureTransactions);
   if (is_shared) return link;
   calls.own = link;
   link->holder = call.client;
@@ -37,7 +36,7 @@ NodeLink* NodeForwarder::LinkFor(const Call& call) {
 }
 
 NodeLink* NodeForwarder::LinkTo(uint16_t place, bool is_shared) {
-  const std::vector<ClusterNodeView>& nodes = parts_.groups->cluster_map().nodes;
+  const std::vector<ClusterNodeView>& nodes = state_.map().nodes;
   shared_.resize(nodes.size());
   if (is_shared && shared_[place] != nullptr) return shared_[place];
   const ClusterNodeView& node = nodes[place];
@@ -119,7 +118,7 @@ void NodeForwarder::Complain(const NodeLink& link) {
 }
 
 void NodeForwarder::EndHopeless() {
-  const std::vector<ClusterNodeView>& nodes = parts_.groups->cluster_map().nodes;
+  const std::vector<ClusterNodeView>& nodes = state_.map().nodes;
   bool any_connects = false;
   for (const auto& link : links_) {
     const auto node = std::find_if(nodes.begin(), nodes.end(),

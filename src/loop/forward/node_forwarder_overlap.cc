@@ -32,7 +32,7 @@ bool NodeForwarder::MayOverlap(const Connection& connection, const Command& comm
       parts_.options->pipeline_order == PipelineOrder::kStrict)
     return false;
   const Services& services = parts_.shard->services();
-  const cluster::ShardAvailable& available = parts_.groups->router().available();
+  const cluster::ShardAvailable& available = state_.available;
   return command.Has(kWrite) && IsSplitByKey(command) &&
          ArgumentBytes(argv) <= kOverlappingBytesMax && session.standalone &&
          session.transaction == nullptr && session.reply_mode == ReplyMode::kOn &&

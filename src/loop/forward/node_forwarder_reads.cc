@@ -54,11 +54,11 @@ bool NodeForwarder::SendsToCopy(Connection& connection, const Command& command, 
   const KeyRef key = services.keyspace->Ref(argv[FirstKeyPosition(command, argv.size())]);
   const size_t shard = services.process->dataset->Owner(key.partition).shard_index();
   if (shard == parts_.shard->index() ||
-      !parts_.groups->calls().local_reads().IsLeased(key.partition, parts_.groups->calls().now()))
+      !parts_.groups->calls().local_reads().IsLeased(key.partition, state_.now()))
     return false;
   if (!parts_.remote->Send(connection, shard, command, argv, key, nullptr, /*is_leased_read=*/true))
     return false;
-  connection.forwarded.roles = parts_.groups->role_changes();
+  connection.forwarded.roles = state_.groups.role_changes();
   connection.forwarded.copy_slot_bits |= BitOfSlot(slot);
   NoteForwards(connection);
   return true;

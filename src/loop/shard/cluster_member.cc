@@ -77,14 +77,15 @@ Status ClusterMember::ApplySecrets() {
 }
 
 Status ClusterMember::Start() {
-  cluster::ShardGroups& first = *groups_[0];
+  cluster::ShardInbox& first = groups_[0]->inbox();
   TORC_RETURN_IF_ERROR(ApplySecrets());
   TORC_RETURN_IF_ERROR(consensus_->Recover(
-      std::bind_front(&cluster::ShardGroups::LoadBase, &first),
+      std::bind_front(&cluster::ShardInbox::LoadBase, &first),
       [&first](cluster::ToShard message) { first.Recover(std::move(message)); }));
   first.EndRecovery();
-  TORC_RETURN_IF_ERROR(
-      consensus_->Start([&first](const cluster::SharedChange& text) { first.FollowText(text); }));
+  TORC_RETURN_IF_ERROR(consensus_->Start([this](const cluster::SharedChange& text) {
+    groups_[0]->metadata().FollowText(text, cluster::ShardMetadata::When::kAtStart);
+  }));
   first.AwaitClusterMap();
   for (size_t i = 0; i < groups_.size(); ++i)
     parts_.loops[i]->JoinCluster(groups_[i].get(), AccessToNodes());

@@ -225,7 +225,7 @@ void ShardLoop::BeginTurn() {
     shard_->EndDueWaits();
   } else {
     ReceiveBatches();
-    if (groups_ != nullptr && groups_->TakeRelease()) ReleaseHeld();
+    if (groups_ != nullptr && groups_->state().replies.TakeRelease()) ReleaseHeld();
   }
   if (forwarder_ != nullptr) forwarder_->TakeReplies();
   fill_waits_.Look();
@@ -242,11 +242,11 @@ void ShardLoop::EndTurn() {
       ReleaseHeld();
       ExecuteReady();
     }
-    if (groups_->router().available().has_output()) groups_->Drive();
+    if (groups_->state().available.has_output()) groups_->Drive();
   }
   if (background_work_) background_work_ = shard_->Tick();
   const TurnSlices::Background background = slices_.EndTurn();
-  if (groups_ != nullptr && background.moves) background_work_ |= groups_->WorkBetweenTurns();
+  if (groups_ != nullptr && background.moves) background_work_ |= groups_->upkeep().Work();
   if (limits_.anybody_waits_for_room()) [[unlikely]]
     limits_.ContinueMakingRoom();
   if (pool_ == nullptr) {
@@ -267,7 +267,7 @@ void ShardLoop::EndTurn() {
   if (groups_ != nullptr) {
     groups_->HandOver();
     transaction_timer_.WatchBy(groups_->due().value(),
-                               [this] { return groups_->calls().now().value(); });
+                               [this] { return groups_->state().now().value(); });
   }
   if (forwarder_ != nullptr) forwarder_->Flush();
   if (pool_ == nullptr) return;
@@ -311,7 +311,7 @@ void ShardLoop::ExecuteReady() {
   while (batch_.has_unserved()) {
     batch_.ParseNext(*shard_, is_sliced ? slices_.sizes() : CommandBatch::kUsualSizes);
     limits_.LimitLarge(batch_.works());
-    if (groups_ != nullptr) batch_.Prefetch(groups_->router().available());
+    if (groups_ != nullptr) batch_.Prefetch(groups_->state().available);
     batch_.ForEachWork([this] {
       batch_.PrefetchAhead(*shard_);
       Execute();
@@ -489,7 +489,7 @@ void ShardLoop::Finish(const Work& work) {
   if (!has_more && limits_.IsOverInput(connection)) return Close(&connection);
   clients_.Count(&connection);
   if (awaits_disk || connection.waiting == Waiting::kQuota ||
-      (connection.is_parked() && groups_ != nullptr && groups_->holds_writers()))
+      (connection.is_parked() && groups_ != nullptr && groups_->state().post.window().is_awaited()))
     Throttle(connection);
   if (has_more) return Ready(&connection);
   limits_.MakeRoomFor(connection);
@@ -562,7 +562,8 @@ void ShardLoop::OnTick() {
 }
 
 int64_t ShardLoop::IdleWaitMs() const {
-  return groups_ != nullptr && (groups_->pausing() || groups_->copy_reads().waiting())
+  return groups_ != nullptr && (!groups_->state().groups.paused().empty() ||
+                                groups_->state().copy_reads.waiting())
              ? 0
              : shard_->MsUntilTick();
 }

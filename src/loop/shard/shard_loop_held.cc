@@ -41,7 +41,7 @@ void ShardLoop::HoldForGroups(const Work& work) {
   const bool is_told = work.command_count == 0 || session.subscriptions != nullptr ||
                        session.tracking != nullptr || session.monitor;
   if (session.standalone) groups_->load().NoteBound();
-  session.replies.HoldNew(groups_->EndRun(is_told && session.replies.has_new()));
+  session.replies.HoldNew(groups_->run().End(is_told && session.replies.has_new()));
 }
 
 void ShardLoop::ReleaseHeld() {

@@ -17,7 +17,6 @@
 #include <utility>
 
 #include "loop/shard/shard_loop.h"
-#include "node/groups/put_aside.h"
 
 namespace torc {
 
@@ -41,9 +40,9 @@ void ShardLoop::StopOthers() {
 }
 
 void ShardLoop::ServeOthers() {
-  const cluster::ShardGroups::PutAside command(groups_);
+  const cluster::ClientRun::PutAside command(groups_ == nullptr ? nullptr : &groups_->run());
   const bool is_first = long_command_.client() == nullptr;
-  if (groups_ != nullptr) is_first ? HoldForGroups(batch_.current()) : groups_->DropTouches();
+  if (groups_ != nullptr) is_first ? HoldForGroups(batch_.current()) : groups_->run().Drop();
   if (is_first) BecomeBusy();
   if (pool_ == nullptr) return TurnWithin();
   for (ShardLoop* loop : pool_->loops) loop->TurnWithin();
@@ -58,10 +57,10 @@ bool ShardLoop::may_yield() const {
 }
 
 void ShardLoop::Yield() {
-  const cluster::ShardGroups::PutAside command(groups_);
+  const cluster::ClientRun::PutAside command(groups_ == nullptr ? nullptr : &groups_->run());
   const bool is_first = long_command_.client() == nullptr && !remote_.running_late();
   // What its client was told before waits like every reply.
-  if (groups_ != nullptr) is_first ? HoldForGroups(batch_.current()) : groups_->DropTouches();
+  if (groups_ != nullptr) is_first ? HoldForGroups(batch_.current()) : groups_->run().Drop();
   const ShardSet shards = borrower_.shards();
   const bool borrowed = borrower_.in_turn();
   long_command_.NoteYield();

@@ -1,33 +1,34 @@
 #include "node/calls/call_link.h"
-#include "base/check.h"
 
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
+
 namespace torc::cluster {
 
 void PostCall(ShardState* state, ShardAddress to, CallMessage&& message) {
-  message.from.shard = static_cast<uint32_t>(state->parts.shard->index());
-  state->outgoing.push_back({.kind = ToConsensus::Kind::kCall,
-                             .term = Term(to.shard),
-                             .number = to.node.value(),
-                             .payload = EncodeCallMessage(message),
-                             .may_stream = MayStream(message)});
+  message.from.shard = static_cast<uint32_t>(state->index());
+  state->post.Send({.kind = ToConsensus::Kind::kCall,
+                    .term = Term(to.shard),
+                    .number = to.node.value(),
+                    .payload = EncodeCallMessage(message),
+                    .may_stream = MayStream(message)});
 }
 
 std::optional<ShardAddress> CallLink::LeaderOf(PartitionId partition) const {
   if (partition.value() >= state_->groups.size()) return std::nullopt;
   if (state_->GroupOf(partition).leading) {
-    return ShardAddress{NodeId(state_->cluster_map.own_id), partition.value()};
+    return ShardAddress{NodeId(state_->map().own_id), partition.value()};
   }
-  if (!state_->PrimaryElsewhere(partition)) return std::nullopt;
-  return ShardAddress{NodeId(state_->cluster_map.nodes[state_->PrimaryOf(partition)].id),
+  if (!state_->map().PrimaryElsewhere(partition)) return std::nullopt;
+  return ShardAddress{NodeId(state_->map().nodes[state_->map().PrimaryOf(partition)].id),
                       partition.value()};
 }
 
 void CallLink::Send(ShardAddress to, CallMessage&& message) {
-  const size_t shard = state_->parts.shard->index();
-  if (to.node.value() != state_->cluster_map.own_id || to.shard % state_->shards.size() != shard) {
+  const size_t shard = state_->index();
+  if (to.node.value() != state_->map().own_id || to.shard % state_->shards().size() != shard) {
     return PostCall(state_, to, std::move(message));
   }
   message.from = {to.node, static_cast<uint32_t>(shard)};
@@ -40,7 +41,7 @@ void CallLink::SendToLeader(CallMessage&& message) {
 
 void CallLink::SendWhenSafe(PartitionId led, WriteCopies copies, ShardAddress to,
                             CallMessage&& message) {
-  state_->touched.Add(led, copies);
+  state_->replies.touched().Add(led, copies);
   SendWhenKept(to, std::move(message));
 }
 
@@ -59,7 +60,7 @@ void CallLink::SendKept(ShardAddress to, CallMessage&& message) {
 }
 
 void CallLink::Release() {
-  CommitWaits& waits = state_->waits;
+  CommitWaits& waits = state_->replies.tickets();
   std::erase_if(held_, [&](Held& held) {
     if (waits.Done(held.ticket)) {
       SendKept(held.to, std::move(held.message));
@@ -94,7 +95,7 @@ void CallLink::Receive(NodeId from, std::string_view bytes) {
 
 void CallLink::Deliver() {
   constexpr size_t kInboxRoomMax = 512;
-  if (state_->parts.shard->exclusive()) {
+  if (state_->shard().exclusive()) {
     for (CallMessage& message : std::exchange(for_all_shards_, {})) Deliver(std::move(message));
   }
   std::vector<CallMessage> arrived = std::exchange(inbox_, {});
@@ -103,13 +104,13 @@ void CallLink::Deliver() {
 }
 
 void CallLink::Deliver(CallMessage&& message) {
-  Shard& shard = *state_->parts.shard;
+  Shard& shard = state_->shard();
   const auto& [service, receive] = servers_[static_cast<size_t>(message.kind)];
   const bool names_partition =
       service.is_for_partition && message.partition.value() < state_->groups.size();
   CallLink* const owner = names_partition ? &peers_.Of(message.partition) : this;
   if (owner != this) {
-    shard.services().router->Notify(owner->state_->parts.shard->index(),
+    shard.services().router->Notify(owner->state_->index(),
                                     [owner, passed = std::move(message)]() mutable {
                                       owner->inbox_.push_back(std::move(passed));
                                     });

@@ -27,12 +27,12 @@ namespace torc::cluster {
 
 class CallLink {
  public:
-  // `end_run` is ShardGroups::EndRun. `state` must outlive the link.
+  // `end_run` is ClientRun::End. `state` must outlive the link.
   CallLink(ShardState* state, std::function<uint64_t()> end_run)
       : state_(state), end_run_(std::move(end_run)) {}
 
   ShardState& state() const { return *state_; }
-  MonoUs now() const { return state_->parts.now(); }
+  MonoUs now() const { return state_->now(); }
   Peers<CallLink>& peers() { return peers_; }
 
   // --- Calling

@@ -41,7 +41,7 @@ void KnownLocks::Add(PartitionId partition, const LockRequest& locks) {
 
 Attempt::Attempt(Parts parts)
     : parts_(parts),
-      time_(parts.link->state().parts.shard->now()),
+      time_(parts.link->state().shard().now()),
       keep_at_(parts.link->now() + kLockKeepUs) {
   for (auto& [partition, locks] : parts_.known->partitions) DropRepeatedLocks(&locks);
   if (!parts_.locks_first) return;
@@ -79,8 +79,7 @@ void Attempt::AddForNode(NodeId node, Step step, Wait wait, std::string* answer)
 void Attempt::AddYield() {
   NoteProgress();
   const ShardState& state = parts_.link->state();
-  const ShardAddress self{NodeId(state.cluster_map.own_id),
-                          static_cast<uint32_t>(state.parts.shard->index())};
+  const ShardAddress self{NodeId(state.map().own_id), static_cast<uint32_t>(state.index())};
   // The shard reads what it has sent to itself only in its next turn.
   node_calls_.emplace(++last_serial_, NodeCall{.node = self.node,
                                                .wait = Wait::kUntilSilent,
@@ -99,7 +98,7 @@ void Attempt::AddForOwner(int slot, Step step, std::string* answer) {
 NodeId Attempt::OwnerOf(int slot) const {
   const ShardState& state = parts_.link->state();
   const std::optional<uint16_t> owner = state.available.OwnerElsewhere(slot);
-  return NodeId(owner ? state.cluster_map.nodes[*owner].id : state.cluster_map.own_id);
+  return NodeId(owner ? state.map().nodes[*owner].id : state.map().own_id);
 }
 
 void Attempt::CallNode(NodeCall call) {
@@ -108,10 +107,10 @@ void Attempt::CallNode(NodeCall call) {
     return;
   }
   const ShardState& state = parts_.link->state();
-  const ShardAddress to{call.node, static_cast<uint32_t>(state.parts.shard->index())};
+  const ShardAddress to{call.node, static_cast<uint32_t>(state.index())};
   CallMessage message{
       .kind = CallMessage::Kind::kNodeCall, .id = parts_.id, .serial = ++last_serial_};
-  if (call.step.op == Step::Op::kAvailable && call.node.value() != state.cluster_map.own_id) {
+  if (call.step.op == Step::Op::kAvailable && call.node.value() != state.map().own_id) {
     message.steps.emplace_back(call.step).set_stall(parts_.link->LastStallOf(call.node));
   } else {
     message.steps.push_back(std::exchange(call.step, {}));
@@ -174,7 +173,7 @@ std::optional<PartitionId> Attempt::ChooseEarlyPrimary() const {
   // With several secondaries, one's conflict wastes the intents of the others.
   const bool pays = parties_.size() == 2 ||
                     (is_near && !parts_.locks_first && parties_.size() <= kPreparedEarlyMax &&
-                     WorkUs() == 0 && state.cluster_map.Has(kFeatureShardCalls));
+                     WorkUs() == 0 && state.map().Has(kFeatureShardCalls));
   return may_write && pays ? std::optional(best) : std::nullopt;
 }
 
@@ -223,7 +222,7 @@ void Attempt::LockNext() {
   if (unlocked_.empty()) {
     phase_ = Phase::kSteps;
     state_ = State::kIdle;
-    time_ = parts_.link->state().parts.shard->now();
+    time_ = parts_.link->state().shard().now();
     return;
   }
   const size_t count =
@@ -443,7 +442,7 @@ void Attempt::Look() {
 }
 
 void Attempt::LookAtNodes(MonoUs now) {
-  const std::vector<ClusterNodeView>& nodes = parts_.link->state().cluster_map.nodes;
+  const std::vector<ClusterNodeView>& nodes = parts_.link->state().map().nodes;
   bool lacks_answer = false;
   std::vector<NodeCall> for_others;
   size_t ended = 0;

@@ -15,8 +15,8 @@ Call& CallList::Add(Call call) {
 
 std::string_view CallList::RefusalOfNext(const Command& command) const {
   const bool follows_change =
-      changes_indexes_ || (first_flush_ != SIZE_MAX &&
-                           !parts_.state->parts.shard->services().process->indexes->empty());
+      changes_indexes_ ||
+      (first_flush_ != SIZE_MAX && !parts_.state->services().process->indexes->empty());
   if (!follows_change || !ReadsIndexDefinitions(command)) return {};
   return "ERR On standalone-port this command cannot follow a change of indexes or a flush in the "
          "same transaction";

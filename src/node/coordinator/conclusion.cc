@@ -157,11 +157,11 @@ void ConcludeWith(CallLink* link, Session& client, const TxnRequest& request, Tx
     } else {
       conclusion.RunKnown(*item.command, item.args, *reply);
     }
-    if (request.drops_indexes) DropIndexesOfItem(link->state().parts.shard->services(), program, i);
+    if (request.drops_indexes) DropIndexesOfItem(link->state().services(), program, i);
     const auto [first, end] = program->CallsOf(i);
     for (size_t call = first; call < end; ++call) {
       if (program->calls()[call].of_script)
-        NoteCallOfScript(link->state().parts.shard->services(), client, program->calls()[call]);
+        NoteCallOfScript(link->state().services(), client, program->calls()[call]);
     }
   });
 }
@@ -197,7 +197,7 @@ void ConcludeReads(CallLink* link, Session& client, const TxnRequest& request,
 void GiveKeptReply(CallLink* link, Session& client, const KeptReply& kept) {
   client.replies.bytes().Append(kept.bytes);
   client.replies.HoldNew(kept.awaited);
-  link->state().parts.shard->outbox().NoteOutput(client);
+  link->state().shard().outbox().NoteOutput(client);
 }
 
 void ConcludeWithout(CallLink* link, Session& client, const TxnRequest& request,

@@ -57,8 +57,8 @@ CoordinatedCommand::CoordinatedCommand(const CoordinatorParts* parts, uint64_t n
   }
   const TxnRequest::Item& item = request_.items[0];
   if (item.command->Is(Fanout::kDeleteMatches)) {
-    deletion_ = std::make_unique<MatchDeletion>(parts->link->state().parts.shard->services(),
-                                                *client, ViewsOf(item.args));
+    deletion_ = std::make_unique<MatchDeletion>(parts->link->state().services(), *client,
+                                                ViewsOf(item.args));
     deletion_item_ = item;
     FollowDeletion();
     return;
@@ -91,7 +91,7 @@ void CoordinatedCommand::BeginQueueRead() {
 
 void CoordinatedCommand::Abandon() {
   const Session* const client = std::exchange(client_, nullptr);
-  const Services& services = parts_->link->state().parts.shard->services();
+  const Services& services = parts_->link->state().services();
   if (kept_.has_value()) return;
   const std::span<const TxnRequest::Item> items =
       deletion_ != nullptr ? std::span(&deletion_item_, 1) : std::span(request_.items);
@@ -105,10 +105,10 @@ void CoordinatedCommand::Abandon() {
 void CoordinatedCommand::EndWait() {
   ShardState& state = parts_->link->state();
   if (has_metadata_lock_) state.metadata_hold.Unpin();
-  if (request_.has_waited) --state.parts.shared_state->blocked_standalone_clients;
+  if (request_.has_waited) --state.shared().blocked_standalone_clients;
   std::set<PartitionId> partitions;
   for (size_t i = 0; i < request_.awaited.size(); i += 2) {
-    partitions.insert(state.parts.shard->keyspace().Ref(request_.awaited[i]).partition);
+    partitions.insert(state.keyspace().Ref(request_.awaited[i]).partition);
   }
   for (const PartitionId partition : partitions) {
     parts_->link->SendToLeader({.kind = CallMessage::Kind::kDrop,
@@ -136,7 +136,7 @@ void CoordinatedCommand::Postpone() {
 void CoordinatedCommand::EndPostponing() {
   if (client_ == nullptr || !client_->cluster->postponed.has_value()) return;
   const std::string pushes = *std::exchange(client_->cluster->postponed, std::nullopt);
-  if (!pushes.empty()) parts_->link->state().parts.shard->outbox().Send(*client_, pushes);
+  if (!pushes.empty()) parts_->link->state().shard().outbox().Send(*client_, pushes);
 }
 
 void CoordinatedCommand::Unblock(std::string_view error) {
@@ -146,7 +146,7 @@ void CoordinatedCommand::Unblock(std::string_view error) {
 // It comes before any lock on keys, so it is part of no deadlock.
 bool CoordinatedCommand::TakeMetadataLock(MonoUs now) {
   ShardState& state = parts_->link->state();
-  if (!needs_metadata_lock_ || has_metadata_lock_ || !state.cluster_map.founded) return true;
+  if (!needs_metadata_lock_ || has_metadata_lock_ || !state.map().founded) return true;
   const MetadataHold::Answer answer = state.metadata_hold.Want(now);
   if (answer == MetadataHold::Answer::kUnavailable) GiveUp(kMetadataIsLocked, false);
   is_woken_ = false;
@@ -311,7 +311,7 @@ std::optional<CoordinatedCommand::Next> CoordinatedCommand::AdvanceProgram() {
 }
 
 std::optional<CoordinatedCommand::Next> CoordinatedCommand::Commit() {
-  const Services& services = parts_->link->state().parts.shard->services();
+  const Services& services = parts_->link->state().services();
   request_.drops_indexes =
       (needs_metadata_lock_ || !services.process->indexes->empty()) && program_->DropsIndexes();
   if (request_.drops_indexes && !std::exchange(needs_metadata_lock_, true)) {
@@ -320,7 +320,7 @@ std::optional<CoordinatedCommand::Next> CoordinatedCommand::Commit() {
     return std::nullopt;
   }
   if (client_->tracking != nullptr && !kept_.has_value()) {
-    if (!parts_->link->state().parts.shard->exclusive()) return Next::kAllShards;
+    if (!parts_->link->state().shard().exclusive()) return Next::kAllShards;
     tracked_ = program_->RememberReads(*client_);
     invalidation_count_ = client_->tracking->sent_count;
   }
@@ -362,7 +362,7 @@ void CoordinatedCommand::FollowDeletion() {
 
 void CoordinatedCommand::BeginWait(MonoUs now) {
   if (!std::exchange(request_.has_waited, true))
-    ++parts_->link->state().parts.shared_state->blocked_standalone_clients;
+    ++parts_->link->state().shared().blocked_standalone_clients;
   client_->cluster->is_blocked = true;
   EndPostponing();
   due_ = std::min(now + kWaitPollUs, wait_until_);
@@ -431,13 +431,13 @@ CoordinatedCommand::Next CoordinatedCommand::ConcludeAside() {
 
 CoordinatedCommand::Next CoordinatedCommand::Conclude() {
   const Shard& shard = *parts_->link->state().parts.shard;
-  const Services& services = parts_->link->state().parts.shard->services();
+  const Services& services = parts_->link->state().services();
   if (!shard.exclusive() && ConclusionNeedsAll(services, request_)) return Next::kAllShards;
   const bool has_committed = !reply_.has_value() && !kept_.has_value() && !read_.has_value();
   if (has_committed) {
     program_->Publish();
     const bool is_of_keys = request_.is_queue || request_.items[0].row.way != Way::kNodes;
-    if (is_of_keys) ++parts_->link->state().parts.shared_state->transactions;
+    if (is_of_keys) ++parts_->link->state().shared().transactions;
     if (client_ == nullptr && needs_metadata_lock_)
       ConcludeAlone(parts_->link, user_name_, request_, program_.get());
   }

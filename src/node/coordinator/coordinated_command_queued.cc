@@ -45,7 +45,7 @@ bool CoordinatedCommand::JoinsQueue() {
     return false;
   // Before its first attempt it knows only the keys that its commands name.
   const bool knows_none = known_.partitions.empty();
-  const Keyspace& keyspace = parts_->link->state().parts.shard->keyspace();
+  const Keyspace& keyspace = parts_->link->state().keyspace();
   for (size_t i = 0; knows_none && i < request_.items.size(); ++i) {
     const TxnRequest::Item& item = request_.items[i];
     const LockMode mode = MayChangeKeys(*item.command) ? LockMode::kExclusive : LockMode::kShared;
@@ -71,7 +71,7 @@ QueuedWrite::Progress CoordinatedCommand::RunOn() {
                ? Progress::kAsksLast
                : Progress::kAsks;
   // A script may turn out to flush, and then needs the lock on indexes.
-  const bool has_indexes = !parts_->link->state().parts.shard->services().process->indexes->empty();
+  const bool has_indexes = !parts_->link->state().services().process->indexes->empty();
   return has_indexes && program_->DropsIndexes() ? Progress::kFailed : Progress::kDone;
 }
 

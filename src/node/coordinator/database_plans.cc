@@ -66,7 +66,7 @@ void ReplyAllKeys(Stage& stage) {
 
 // With a disk tier the keys are counted first.
 void PlanKeys(Stage& stage) {
-  const KeyspaceTier* const tier = stage.state().parts.shard->keyspace().tier();
+  const KeyspaceTier* const tier = stage.state().keyspace().tier();
   if (tier != nullptr && stage.number() == 0)
     return AskForCounts(stage, 0, stage.partition_count());
   const std::string refusal =
@@ -82,7 +82,7 @@ void PlanKeys(Stage& stage) {
 // False when that is done.
 bool FlushesAvailable(Stage& stage) {
   if (!stage.has_available_keys()) return false;
-  if (!stage.state().cluster_map.Has(kFeatureVnodes)) {
+  if (!stage.state().map().Has(kFeatureVnodes)) {
     stage.Reply(EncodedError("ERR Available keys can be flushed once all nodes run this release"));
     return true;
   }

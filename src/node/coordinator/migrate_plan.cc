@@ -42,7 +42,7 @@ bool BeginMigrationTalk(Stage& stage, MigrationState* state) {
     state->values.emplace_back(std::move(dump), ttl_ms < 0 ? 0 : std::max<int64_t>(ttl_ms, 1));
   }
   if (state->values.empty()) return false;
-  state->talk.emplace(*stage.state().parts.shard->services().process, state->migration,
+  state->talk.emplace(*stage.state().services().process, state->migration,
                       [state](size_t key, Buffer* payload) {
                         const auto [dump, ttl_ms] = std::move(state->values[key]);
                         payload->Append(TextOf(dump));

@@ -26,7 +26,7 @@ void AddSlowlogTimes(const Services& services, Session* proxy) {
 }
 
 std::string RunNodeCommand(const ShardState& state, const Step& step) {
-  const Services& services = state.parts.shard->services();
+  const Services& services = state.services();
   const std::vector<std::string_view> argv = ViewsOf(step.args);
   const Command* const command = CommandOf(*state.parts.commands, argv);
   const auto is_allowed = [&] {
@@ -47,8 +47,8 @@ std::string RunNodeCommand(const ShardState& state, const Step& step) {
     if (client == nullptr) return "-ERR the client has gone\r\n";
     proxy.user = client->user;
   }
-  state.parts.shard->BeginBatch();
-  RunHandler(services, proxy, *command, argv, state.parts.shard->now());
+  state.shard().BeginBatch();
+  RunHandler(services, proxy, *command, argv, state.shard().now());
   if (command->Is(Fanout::kNewestEntries)) AddSlowlogTimes(services, &proxy);
   // A report does not say how many keys were asked for.
   if (command->Is(Fanout::kHotKeys) && services.stats->hot_keys != nullptr) {
@@ -86,26 +86,24 @@ std::string PatternsOf(const Services& services) {
 
 NodeFigures FiguresOf(const ShardState& state) {
   NodeFigures figures;
-  if (const ServerControl* const server = state.parts.shard->services().process->server) {
+  if (const ServerControl* const server = state.services().process->server) {
     figures.blocked_clients = server->BlockedClientCount();
   }
-  figures.blocked_clients += state.parts.shared_state->blocked_standalone_clients;
-  for (const ShardState* shard : state.shards) {
-    figures.partitions_led += static_cast<uint64_t>(std::ranges::count_if(
-        shard->groups, [](const LocalGroup& group) { return group.leading.load(); }));
-    Keyspace& keyspace = shard->parts.shard->keyspace();
+  figures.blocked_clients += state.shared().blocked_standalone_clients;
+  for (const ShardState* shard : state.shards()) {
+    figures.partitions_led += shard->groups.CountLed();
+    Keyspace& keyspace = shard->keyspace();
     for (const DbIndex db : keyspace.NonEmptyDatabases()) {
-      const int64_t ttl_ms = keyspace.sampler().AverageTtlMs(db, state.parts.shard->now());
+      const int64_t ttl_ms = keyspace.sampler().AverageTtlMs(db, state.shard().now());
       figures.databases.push_back({db, keyspace.KeyCount(db), keyspace.usage().ExpiryCount(db),
                                    static_cast<uint64_t>(std::max<int64_t>(ttl_ms, 0))});
     }
   }
   for (uint32_t i = 0; i < DatabasesOfNode(state.parts.options->command); ++i) {
-    const AvailableCounts counts =
-        CountAvailable(state.parts.shard->services().cluster, DbIndex(i));
+    const AvailableCounts counts = CountAvailable(state.services().cluster, DbIndex(i));
     if (counts.keys == 0) continue;
-    const int64_t ttl_ms = AvailableAverageTtlMs(state.parts.shard->services().cluster, DbIndex(i),
-                                                 state.parts.shard->now());
+    const int64_t ttl_ms =
+        AvailableAverageTtlMs(state.services().cluster, DbIndex(i), state.shard().now());
     figures.databases.push_back(
         {DbIndex(i), counts.keys, counts.expiries, static_cast<uint64_t>(ttl_ms)});
   }
@@ -115,13 +113,13 @@ NodeFigures FiguresOf(const ShardState& state) {
 std::string DigestOf(const ShardState& state, const Step& step) {
   if (!step.args.empty()) return std::to_string(HashBytes(RunNodeCommand(state, step), 0));
   uint64_t digest = 0;
-  for (const std::string& index : state.parts.shard->services().process->indexes->Save())
+  for (const std::string& index : state.services().process->indexes->Save())
     digest = HashBytes(index, digest);
   return std::to_string(digest);
 }
 
 std::string AnswerToNodeStep(ShardState& state, const Step& step) {
-  const Services& services = state.parts.shard->services();
+  const Services& services = state.services();
   switch (step.op) {
     case Step::Op::kNodeCommand:
       return RunNodeCommand(state, step);
@@ -147,7 +145,7 @@ std::string AnswerToNodeStep(ShardState& state, const Step& step) {
 bool RefusesAsStale(CallLink* link, const CallMessage& call) {
   const Step& step = call.steps[0];
   if (step.op != Step::Op::kAvailable || step.stall() == 0) return false;
-  const uint64_t stall = link->state().parts.shared_state->stalls.NameOfLast(link->now());
+  const uint64_t stall = link->state().shared().stalls.NameOfLast(link->now());
   if (step.stall() == stall) return false;
   link->Send(call.from, {.kind = CallMessage::Kind::kNodeAnswer,
                          .id = call.id,
@@ -168,7 +166,7 @@ bool NodeCallNeedsAll(const CallMessage& call) {
 bool NodeCallAwaitsIntents(const CallLink& link, const CallMessage& call, MonoUs arrived) {
   if (call.steps.empty() || call.steps[0].op != Step::Op::kFigures) return false;
   const MonoUs first = link.now() - kIntentAwaitedUs;
-  return std::ranges::any_of(link.state().shards, [=](const ShardState* shard) {
+  return std::ranges::any_of(link.state().shards(), [=](const ShardState* shard) {
     return shard->locks.HasPrepared(first, arrived);
   });
 }
@@ -188,7 +186,7 @@ void NodeCalls::ServeOrDefer(CallMessage&& call, MonoUs arrived) {
 }
 
 void NodeCalls::ServeDeferred() {
-  if (deferred_.empty() || !link_->state().parts.shard->exclusive()) return;
+  if (deferred_.empty() || !link_->state().shard().exclusive()) return;
   due_ = MonoUs(INT64_MAX);
   for (auto& [call, arrived] : std::exchange(deferred_, {})) ServeOrDefer(std::move(call), arrived);
 }

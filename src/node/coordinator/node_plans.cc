@@ -144,7 +144,7 @@ void KeepSettingsOfKeys(Stage& stage) {
                                             "hll-",
                                             "proto-max-bulk-len"};
   constexpr std::string_view kFormerWord = "ziplist";
-  if (!stage.state().cluster_map.Has(kFeatureTransactions)) return;
+  if (!stage.state().map().Has(kFeatureTransactions)) return;
   const Words& args = stage.call().args;
   for (size_t i = 2; i + 1 < args.size(); i += 2) {
     std::string name = Lowercase(args[i]);
@@ -152,7 +152,7 @@ void KeepSettingsOfKeys(Stage& stage) {
       continue;
     if (const size_t at = name.find(kFormerWord); at != std::string::npos)
       name.replace(at, kFormerWord.size(), "listpack");
-    stage.state().parts.shard->services().cluster->Share(ClusterText::kSetting, name, args[i + 1]);
+    stage.state().services().cluster->Share(ClusterText::kSetting, name, args[i + 1]);
   }
 }
 
@@ -265,7 +265,7 @@ void CompareDigests(Stage& stage) {
   std::vector<std::string>& answers = stage.answers();
   std::erase(answers, "");
   const bool is_same = std::ranges::adjacent_find(answers, std::not_equal_to()) == answers.end();
-  if (is_same || stage.state().parts.shard->now() >= change.until)
+  if (is_same || stage.state().shard().now() >= change.until)
     return stage.Reply(std::move(change.reply));
   stage.OnNodes(Nodes::kAllThatAnswer, Step::Op::kDigest, DigestedCallOf(stage.call()));
 }
@@ -276,7 +276,7 @@ void AwaitSharedText(Stage& stage, std::string reply) {
   constexpr int64_t kPatienceMs = 1000;
   auto& change = stage.StateAs<SpreadingChange>();
   change.reply = std::move(reply);
-  change.until = UnixMs(stage.state().parts.shard->now().value() + kPatienceMs);
+  change.until = UnixMs(stage.state().shard().now().value() + kPatienceMs);
   stage.OnNodes(Nodes::kAllThatAnswer, Step::Op::kDigest, DigestedCallOf(stage.call()));
   stage.GoOnWith(CompareDigests);
 }
@@ -320,7 +320,7 @@ bool ChangesSharedText(const Command& command) {
 bool NeedsMetadataLock(const ShardState& state, const Command& command) {
   if (command.reach != Reach::kProcess) return false;
   return ChangesSharedText(command) || command.Has(kReloadsMetadata) ||
-         (command.Flushes() && !state.parts.shard->services().process->indexes->empty());
+         (command.Flushes() && !state.services().process->indexes->empty());
 }
 
 Plan NodePlanOf(const Command& command) {

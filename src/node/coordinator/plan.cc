@@ -39,7 +39,7 @@ Stage::~Stage() {
 }
 
 PartitionId Stage::PartitionOf(std::string_view key) const {
-  return parts_.state->parts.shard->keyspace().Ref(key).partition;
+  return parts_.state->keyspace().Ref(key).partition;
 }
 
 bool Stage::has_available_keys() {
@@ -63,7 +63,7 @@ Step& Stage::Ask(DbIndex db, Words args) {
   if (has_available_keys() && !available.AreAllStrong(db, *command, words)) {
     // After a read of several copies it is this node that has what they have.
     if (ReadsSeveral(*parts_.client, *command)) {
-      added.node = NodeId(parts_.state->cluster_map.own_id);
+      added.node = NodeId(parts_.state->map().own_id);
     } else {
       added.available_slot = KeySlot(KeysOfCall(*command, db, words)[0].text).value();
     }
@@ -97,7 +97,7 @@ void Stage::OnPartition(Step::Op op, size_t partition, Words args) {
 
 // This node comes first. One that is only suspected still gets a message that is published.
 void Stage::OnNodes(Nodes nodes, Step::Op op, Words args) {
-  const ClusterMap& cluster_map = parts_.state->cluster_map;
+  const ClusterMap& cluster_map = parts_.state->map();
   const Step step{.op = op,
                   .db = call_->db,
                   .only_reports = nodes == Nodes::kAllThatReport,

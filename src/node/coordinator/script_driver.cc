@@ -100,7 +100,7 @@ ScriptDriver::Progress ScriptDriver::RunByGuesses() {
   const int64_t saved_rounds =
       static_cast<int64_t>(confirmed_) - static_cast<int64_t>(confirmed_before) - 1;
   const int64_t round_cost =
-      kReplayedCallsPerRound + parts_.calls->parts().state->cluster_map.distance_us;
+      kReplayedCallsPerRound + parts_.calls->parts().state->map().distance_us;
   restart_debt_ = std::max<int64_t>(restart_debt_ + replayed - saved_rounds * round_cost, 0);
   return Progress::kCalls;
 }

@@ -79,7 +79,7 @@ class ScriptDriver final : private ScriptCalls {
                   cluster::Call call);
   std::string_view Guess(const Command& command) const;
   void Remember();
-  const Services& services() const { return parts_.calls->parts().state->parts.shard->services(); }
+  const Services& services() const { return parts_.calls->parts().state->services(); }
 
   Parts parts_;
   uint64_t hash_;

@@ -26,18 +26,19 @@ constexpr std::string_view kSearchTooLarge =
     "ERR In a cluster a query can fetch at most 512 MB from the nodes";
 
 SearchClient SearchClientOf(Stage& stage) {
-  return {&stage.state().parts.shard->services(), &stage.client(), stage.call().command,
-          stage.argv(), stage.rng().Next()};
+  return {&stage.state().services(), &stage.client(), stage.call().command, stage.argv(),
+          stage.rng().Next()};
 }
 
 // Nothing if every partition has a leader.
 std::optional<PartitionId> PartitionWithoutLeader(const ShardState& state) {
-  const ClusterMap& map = state.cluster_map;
+  const ClusterMap& map = state.map();
   if (!map.primaries.empty() && std::ranges::none_of(map.nodes, &ClusterNodeView::failed) &&
       std::ranges::count(map.primaries, ClusterMap::kNobody) == 0)
     return std::nullopt;
   for (const PartitionId partition : PartitionSet::All(state.groups.size())) {
-    if (!state.GroupOf(partition).leading && !state.PrimaryElsewhere(partition)) return partition;
+    if (!state.GroupOf(partition).leading && !state.map().PrimaryElsewhere(partition))
+      return partition;
   }
   return std::nullopt;
 }
@@ -64,7 +65,7 @@ class SearchPlan final : public PlanState {
   void AwaitLeaderOf(Stage& stage, PartitionId partition);
   Words StepArgs(Stage& stage, std::string partitions) const;
   void RenewDeadline(const ShardState& state) {
-    deadline_ = state.parts.now() + state.failover_wait_us();
+    deadline_ = state.now() + state.failover_wait_us();
   }
 
   Phase phase_ = Phase::kBegins;
@@ -129,7 +130,7 @@ void SearchPlan::Gather(Stage& stage) {
     stage.NoteProgress();
   }
   if (gathering_->size_bytes() > kSearchBytesMax) return stage.Reply(EncodedError(kSearchTooLarge));
-  if (stage.state().parts.now() >= deadline_) return stage.Reply(EncodedError(kSearchUnanswered));
+  if (stage.state().now() >= deadline_) return stage.Reply(EncodedError(kSearchUnanswered));
   if (is_busy && phase_ == Phase::kGathers) return AskNodes(stage);
   if (open.size() > kAskedSinglyMax) return AwaitLeaderOf(stage, *open.begin());
   phase_ = Phase::kGathersSingly;

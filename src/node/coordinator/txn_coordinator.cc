@@ -64,8 +64,8 @@ std::optional<Route> TxnCoordinator::RouteOf(const Session& client, const Comman
     return command.SpeaksByPushes() ? std::optional(Route()) : std::nullopt;
   }
   if (row.way != Way::kNodes && row.way != Way::kLocal) {
-    if (state_->cluster_map.primaries.empty()) return Route::Refused(errors::kClusterDown);
-    if (!state_->cluster_map.Has(kFeatureTransactions)) return Route::Refused(kAwaitsUpgrade);
+    if (state_->map().primaries.empty()) return Route::Refused(errors::kClusterDown);
+    if (!state_->map().Has(kFeatureTransactions)) return Route::Refused(kAwaitsUpgrade);
   }
   if (runs_queue) return RouteOfQueue(client);
   if (client.transaction != nullptr) {
@@ -87,11 +87,11 @@ bool TxnCoordinator::MayTryInSlot(const Session& client, const Command& command,
   int slot = kNoSlot;
   if (command.Has(kRunsFunction) || !RunsScript(command) || !client.standalone ||
       client.reply_mode != ReplyMode::kOn || IsObservedHere(client) ||
-      !state_->cluster_map.Has(kFeatureShardCalls) || !SlotOfCall(command, argv, {}, &slot) ||
+      !state_->map().Has(kFeatureShardCalls) || !SlotOfCall(command, argv, {}, &slot) ||
       slot == kNoSlot)
     return false;
   return !command.Has(kRunsDigest) ||
-         state_->parts.shard->services().process->scripting->scripts().Peek(argv[1]) != nullptr;
+         state_->services().process->scripting->scripts().Peek(argv[1]) != nullptr;
 }
 
 bool TxnCoordinator::RunsAtLeader(const Command& command, Argv argv) const {
@@ -102,7 +102,7 @@ bool TxnCoordinator::RunsAtLeader(const Command& command, Argv argv) const {
 // Only what Redis Cluster refuses takes another way. So does WATCH, for an EXEC that may follow.
 std::optional<Route> TxnCoordinator::RouteAcrossSlots(const Session& client, const Command& command,
                                                       Argv argv) {
-  const ClusterMap& cluster_map = state_->cluster_map;
+  const ClusterMap& cluster_map = state_->map();
   const bool has_watches = client.cluster != nullptr && client.cluster->watches != nullptr;
   if (client.visiting || client.forward_round != 0 || !client.watches.empty()) return std::nullopt;
   if (!has_watches && (client.tracking != nullptr || !cluster_map.Has(kFeatureTransactions))) {
@@ -139,7 +139,7 @@ std::optional<Route> TxnCoordinator::AwaitMetadataLock(const Session& client,
     for (size_t i = 0; i < queue->size() && !needs_lock; ++i)
       needs_lock = NeedsMetadataLock(*state_, queue->command(i));
   }
-  if (!needs_lock || client.visiting || !state_->cluster_map.founded) return std::nullopt;
+  if (!needs_lock || client.visiting || !state_->map().founded) return std::nullopt;
   const MonoUs now = parts_.link->now();
   const MetadataHold::Answer answer = state_->metadata_hold.Want(now);
   if (answer == MetadataHold::Answer::kHeld) return std::nullopt;
@@ -150,7 +150,7 @@ std::optional<Route> TxnCoordinator::AwaitMetadataLock(const Session& client,
 
 // A forwarded command leaves no trace on its client's node.
 bool TxnCoordinator::IsObservedHere(const Session& client) const {
-  return client.tracking != nullptr || state_->parts.shard->services().process->monitors->any();
+  return client.tracking != nullptr || state_->services().process->monitors->any();
 }
 
 // One leader can run a queue that has only keys of one slot.
@@ -210,7 +210,7 @@ void TxnCoordinator::AddQueue(Session& client, TxnRequest* request) const {
       item.refusal = "-NOPERM The rights of this user changed while the transaction was queued\r\n";
     } else if (item.row.way == Way::kRefused) {
       item.refusal = EncodedError(item.row.refusal);
-    } else if (ChangesLibraries(state_->parts.shard->services(), *item.command, argv)) {
+    } else if (ChangesLibraries(state_->services(), *item.command, argv)) {
       changes_libraries = true;
     } else if (changes_libraries && item.command->Has(kRunsFunction)) {
       item.refusal = kCallsChangedLibrary;
@@ -296,10 +296,8 @@ void TxnCoordinator::Unblock(const Session& client, std::string_view error) {
   if (found == commands_.end()) return;
   found->second.command->Unblock(error);
   // The shard may be borrowed, and about to sleep.
-  PostCall(
-      state_,
-      {NodeId(state_->cluster_map.own_id), static_cast<uint32_t>(state_->parts.shard->index())},
-      {.kind = CallMessage::Kind::kWaiting, .id = {parts_.origin, found->first}});
+  PostCall(state_, {NodeId(state_->map().own_id), static_cast<uint32_t>(state_->index())},
+           {.kind = CallMessage::Kind::kWaiting, .id = {parts_.origin, found->first}});
 }
 
 // --- It goes on
@@ -329,8 +327,8 @@ void TxnCoordinator::Advance() {
   while (!due_.empty() && due_.begin()->first <= now) {
     ready_.insert(due_.extract(due_.begin()).value().second);
   }
-  if (state_->parts.shard->exclusive()) ready_.merge(needing_all_);
-  if (state_->parts.shard->exclusive()) needing_all_.clear();
+  if (state_->shard().exclusive()) ready_.merge(needing_all_);
+  if (state_->shard().exclusive()) needing_all_.clear();
   do {
     while (!ready_.empty()) Advance(ready_.extract(ready_.begin()).value());
     queues_.Advance();
@@ -363,7 +361,7 @@ void TxnCoordinator::LookAtWatches(MonoUs now) {
     watches.refresh_at = now + kWatchRefreshUs;
     std::set<PartitionId> partitions;
     for (const auto& [db, key] : watches.keys->keys) {
-      partitions.insert(state_->parts.shard->keyspace().Ref(key).partition);
+      partitions.insert(state_->keyspace().Ref(key).partition);
     }
     for (const PartitionId partition : partitions) {
       parts_.link->SendToLeader(

@@ -66,7 +66,7 @@ void TxnProgram::AddCalls() {
 
 // Nothing if there is more to do at once.
 std::optional<TxnProgram::Progress> TxnProgram::RunScript() {
-  if (!parts_.stage.state->parts.shard->exclusive()) return Progress::kNeedsAllShards;
+  if (!parts_.stage.state->shard().exclusive()) return Progress::kNeedsAllShards;
   if (script_ == nullptr) {
     const TxnRequest::Item& item = parts_.request->items[runs_.size()];
     runs_.push_back({calls_.size()});
@@ -140,7 +140,7 @@ bool TxnProgram::DropsIndexes() {
 }
 
 Words TxnProgram::RememberReads(Session& client) {
-  TrackingTable& tracking = *parts_.stage.state->parts.shard->services().process->tracking;
+  TrackingTable& tracking = *parts_.stage.state->services().process->tracking;
   Words keys;
   for (size_t i = 0; i < calls_.size(); ++i) {
     const Call& call = calls_[i];
@@ -154,9 +154,9 @@ Words TxnProgram::RememberReads(Session& client) {
 
 void TxnProgram::Publish() {
   ShardState& state = *parts_.stage.state;
-  const auto shard = static_cast<uint32_t>(state.parts.shard->index());
+  const auto shard = static_cast<uint32_t>(state.index());
   const auto tell_nodes = [&](const Step& step, bool with_own) {
-    for (const ClusterNodeView& node : state.cluster_map.nodes) {
+    for (const ClusterNodeView& node : state.map().nodes) {
       if (node.failed || (node.myself && !with_own)) continue;
       parts_.link->Send({NodeId(node.id), shard},
                         {.kind = CallMessage::Kind::kNodeCall, .steps = {step}});

@@ -158,7 +158,7 @@ void WriteQueue::DropAbandoned() {
 
 template <typename Visit>
 void WriteQueues::ForEachChangedKey(const QueuedWrite& write, const Visit& visit) const {
-  const Keyspace& keyspace = link_->state().parts.shard->keyspace();
+  const Keyspace& keyspace = link_->state().keyspace();
   for (const auto& [partition, locks] : write.known_locks().partitions) {
     for (const auto& [key, mode] : locks.keys) {
       if (mode == LockMode::kExclusive) visit(keyspace.HashOf(key));
@@ -212,7 +212,7 @@ bool WriteQueues::Receive(uint64_t number, CallMessage* message) {
 void WriteQueues::Advance() {
   if (queues_.empty()) return;
   const MonoUs now = link_->now();
-  const bool has_all_shards = link_->state().parts.shard->exclusive();
+  const bool has_all_shards = link_->state().shard().exclusive();
   for (auto next = queues_.begin(); next != queues_.end();) {
     const auto each = next++;
     Entry& entry = each->second;

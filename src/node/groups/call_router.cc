@@ -55,8 +55,8 @@ std::string CallRouter::Recall(const Session& link, const Stamp& stamp) {
   if (!state_->Holds(partition) || !state_->GroupOf(partition).leading) {
     return std::string(stamp.is_repeat == 0 ? std::string_view() : kReplyLost);
   }
-  Receipts::Recalled recalled = peers_.Of(partition).calls_->receipts().Recall(
-      partition, stamp, &state_->parts.shard->feed());
+  Receipts::Recalled recalled =
+      peers_.Of(partition).calls_->receipts().Recall(partition, stamp, &state_->shard().feed());
   peers_.Of(partition).stamped_.Note(link);
   if (recalled.kind == Kind::kNew) return {};
   if (recalled.kind == Kind::kVoid) {
@@ -72,7 +72,7 @@ void CallRouter::KeepReceipt(const Stamp& stamp, std::string_view reply, bool ha
   const PartitionId partition = state_->PartitionOfSlot(stamp.slot);
   if (!state_->Holds(partition) || !state_->GroupOf(partition).leading) return;
   peers_.Of(partition).calls_->receipts().Keep(partition, stamp, reply, has_effects,
-                                               &state_->parts.shard->feed());
+                                               &state_->shard().feed());
 }
 
 const Services* CallRouter::AdmitsRead(Session& session, const KeyRef& key,
@@ -82,8 +82,8 @@ const Services* CallRouter::AdmitsRead(Session& session, const KeyRef& key,
                ? nullptr
                : state_->available.AdmitsRead(session, *unobserved, key);
   const PartitionId partition = key.partition;
-  const LocalGroup& group = state_->groups[partition.value()];
-  const bool is_usual = group.leading && state_->paused.empty() &&
+  const LocalGroup& group = state_->groups[partition];
+  const bool is_usual = group.leading && state_->groups.paused().empty() &&
                         !state_->locks.MayBlockReads(partition) &&
                         (group.tail.empty() || !calls_->local_reads().MayCommitLate(partition)) &&
                         (session.forward_round == 0 || !refused_.Has(session)) &&
@@ -91,9 +91,8 @@ const Services* CallRouter::AdmitsRead(Session& session, const KeyRef& key,
   if (!is_usual) return nullptr;
   session.reads_copy = false;
   if (session.cluster != nullptr) session.cluster->waits_since_us.reset();
-  state_->running.slot = group.first_slot;
-  state_->touched.Add(partition);
-  return &state_->parts.shard->services();
+  state_->replies.touched().Add(partition);
+  return &state_->services();
 }
 
 bool CallRouter::LeavesToOthers(const Session& session, const Command& command, Argv argv) {
@@ -108,7 +107,7 @@ bool CallRouter::LeavesToOthers(const Session& session, const Command& command, 
   const PartitionId partition = state_->PartitionOfSlot(slot);
   // Another shard of this node may have keys to evict where this one has none.
   return !state_->GroupOf(partition).leading ||
-         (!state_->Holds(partition) && state_->parts.shard->eviction().may_evict());
+         (!state_->Holds(partition) && state_->shard().eviction().may_evict());
 }
 
 ClusterRouter::Form CallRouter::FormOf(Route::Kind route, const Command& command) const {
@@ -118,13 +117,14 @@ ClusterRouter::Form CallRouter::FormOf(Route::Kind route, const Command& command
 
 bool CallRouter::AdmitsLookup(PartitionId partition) {
   if (!state_->GroupOf(partition).leading) return false;
-  state_->touched.Add(partition);
+  state_->replies.touched().Add(partition);
   return true;
 }
 
 Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, const KeyRef& hint) {
+  session.slot = kNoSlot;
   Route route = Judge(session, command, argv, hint);
-  route.slot = state_->running.slot;
+  route.slot = session.slot;
   return route;
 }
 
@@ -133,10 +133,10 @@ Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, c
                                                                            Argv argv) {
   const size_t bytes =
       session.transaction != nullptr ? session.transaction->allocated_bytes() : ArgumentBytes(argv);
-  const size_t limit_bytes = state_->parts.shard->eviction().budget().limit_bytes();
+  const size_t limit_bytes = state_->shard().eviction().budget().limit_bytes();
   const bool never_fits = limit_bytes != 0 && bytes > limit_bytes;
   if (never_fits && command.Has(kDenyOom)) return Route::Refused(errors::kOom);
-  if (!state_->window.Admits(bytes)) return Route::Parked(WaitCause::kMemory);
+  if (!state_->post.window().Admits(bytes)) return Route::Parked(WaitCause::kMemory);
   return std::nullopt;
 }
 
@@ -145,12 +145,12 @@ Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, c
 [[gnu::always_inline]] inline WriteCopies CallRouter::AwaitedBy(const Command& command,
                                                                 const KeyRef& hint,
                                                                 PartitionId partition) {
-  if (command.Has(kWrite)) return std::min(state_->running.write_copies, WriteCopies::kMost);
+  if (command.Has(kWrite)) return std::min(state_->replies.wanted(), WriteCopies::kMost);
   const bool is_early = command.reads_one_key && calls_->local_reads().MayCommitLate(partition) &&
                         command.is_plain && hint.text.data() != nullptr &&
                         state_->parts.options->reads_by_lease &&
                         !state_->GroupOf(partition).tail.MayHaveChanged(hint.text);
-  if (is_early) state_->touched.set_has_early_read(true);
+  if (is_early) state_->replies.touched().set_has_early_read(true);
   return is_early ? WriteCopies::kOne : WriteCopies::kMost;
 }
 
@@ -168,12 +168,11 @@ Route CallRouter::JudgeAvailableRound(const Session& session, const Command& com
   if (session.forward_round == 0) return route;
   if (available_refused_.Has(session)) return Route::RefusedForNow(kBehindRefused);
   if (route.is_local() || route.kind == Route::Kind::kAvailable) {
-    const PartitionId partition = state_->PartitionOfSlot(state_->running.slot);
+    const PartitionId partition = state_->PartitionOfSlot(session.slot);
     if (state_->Holds(partition) && peers_.Of(partition).available_refused_.Has(session)) {
       route = Route::RefusedForNow(kBehindRefused);
     } else if (command.Has(kWrite) &&
-               stale_links_.Take(session.id, state_->parts.shared_state->stalls,
-                                 state_->parts.now())) {
+               stale_links_.Take(session.id, state_->shared().stalls, state_->now())) {
       route = Route::RefusedForNow("TRYAGAIN the node has been out of touch");
     }
   }
@@ -195,10 +194,8 @@ Route CallRouter::JudgeAvailableRound(const Session& session, const Command& com
     if (!route.is_local()) return route;
   }
   if (session.standalone) [[unlikely]] {
-    state_->running.slot = kNoSlot;
     if (const auto route = calls_->coordinator().RouteOf(session, command, argv)) return *route;
   } else if (state_->parts.crosses_slots) [[unlikely]] {
-    state_->running.slot = kNoSlot;
     if (const auto route = calls_->coordinator().RouteAcrossSlots(session, command, argv))
       return *route;
   }
@@ -206,16 +203,15 @@ Route CallRouter::JudgeAvailableRound(const Session& session, const Command& com
   const bool runs_queue = command.Has(kRunsQueue) && session.transaction != nullptr;
   const bool fits = runs_queue ? SlotOfQueue(*session.transaction, &slot)
                                : SlotOfCall(command, argv, hint, &slot);
-  state_->running.slot = slot;
-  state_->running.write_copies = session.write_copies == WriteCopies::kConfigured
-                                     ? *state_->parts.write_copies
-                                     : session.write_copies;
+  session.slot = slot;
+  const WriteCopies wanted = session.write_copies;
+  state_->replies.Want(wanted == WriteCopies::kConfigured ? *state_->parts.write_copies : wanted);
   if (!fits) return Route::Refused(errors::kCrossSlot);
   if (slot == kNoSlot) return JudgeWithoutSlot(session, command, argv, came_us);
   const PartitionId partition = state_->PartitionOfSlot(slot);
   if (session.forward_round != 0 && IsRoundRefused(session, partition)) [[unlikely]]
     return Route::RefusedForNow(kBehindRefused);
-  if (state_->Of(partition).paused.Has(partition)) {
+  if (state_->Of(partition).groups.paused().Has(partition)) {
     // A read from a copy needs no leader.
     if (state_->GroupOf(partition).leading || session.forward_round != 0)
       return Route::Parked(WaitCause::kLeader);
@@ -229,7 +225,7 @@ Route CallRouter::JudgeAvailableRound(const Session& session, const Command& com
     if (const auto refusal = JudgeGrowth(session, command, argv)) return *refusal;
   }
   if (!command.Has(kReadonly))
-    NoteWrite(session, partition, state_->running.write_copies, state_->parts);
+    NoteWrite(session, partition, state_->replies.wanted(), state_->parts);
   if (state_->GroupOf(partition).leading) {
     if (runs_queue || (state_->Holds(partition) && state_->Of(partition).locks.Has(partition)) ||
         command.reach == Reach::kProcess) [[unlikely]] {
@@ -238,9 +234,9 @@ Route CallRouter::JudgeAvailableRound(const Session& session, const Command& com
     // A command for another shard's partition is routed again there, or once that is borrowed.
     if (!command.Has(kWrite) && IsPlanted(DriverBug::kReadNotHeld)) return {};
     if (state_->Holds(partition)) {
-      state_->touched.Add(partition, AwaitedBy(command, hint, partition));
-    } else if (state_->PrimaryElsewhere(partition)) [[unlikely]] {
-      ++state_->role_changes;  // its shard is ahead of this one's cluster map, or lags
+      state_->replies.touched().Add(partition, AwaitedBy(command, hint, partition));
+    } else if (state_->map().PrimaryElsewhere(partition)) [[unlikely]] {
+      state_->groups.NoteRoleChange();  // its shard is ahead of this one's cluster map, or lags
     }
     return {};
   }
@@ -249,7 +245,7 @@ Route CallRouter::JudgeAvailableRound(const Session& session, const Command& com
 
 Route CallRouter::JudgeNotLed(Session& session, const Command& command, Argv argv,
                               std::optional<int64_t> came_us) {
-  const PartitionId partition = state_->PartitionOfSlot(state_->running.slot);
+  const PartitionId partition = state_->PartitionOfSlot(session.slot);
   // For the shard's own clients the forwarder decides this, since it knows their earlier commands.
   if (session.visiting && session.visit_round == Session::kLeasedReadRound) {
     return calls_->local_reads().Covers(session, command) &&
@@ -258,10 +254,11 @@ Route CallRouter::JudgeNotLed(Session& session, const Command& command, Argv arg
                : SendBack();
   }
   const ShardState& owner = state_->Of(partition);
-  if (!state_->PrimaryElsewhere(partition) &&
-      (state_->cluster_map_count != owner.cluster_map_count || owner.paused.Has(partition))) {
+  if (!state_->map().PrimaryElsewhere(partition) &&
+      (state_->groups.map_count() != owner.groups.map_count() ||
+       owner.groups.paused().Has(partition))) {
     // The partition's shard decides whether a leader can be expected, once both have the same cluster map.
-    state_->copy_reads.RetryAt(state_->parts.now().value() + CopyReads::kPatienceUs);
+    state_->copy_reads.RetryAt(state_->now().value() + CopyReads::kPatienceUs);
     return Route::Parked(WaitCause::kLeader);
   }
   if (command.Has(kStartsAnywhere) && argv[1] == "0") return {};
@@ -280,7 +277,7 @@ Route CallRouter::JudgeWithoutSlot(Session& session, const Command& command, Arg
     if (const auto route = calls_->coordinator().RouteOf(session, command, argv)) return *route;
   }
   const bool publishes = command.Has(kPubsub) && command.Has(kMayReplicate) && !session.visiting;
-  if (publishes && state_->parts.shared_state->messages_out.is_full())
+  if (publishes && state_->shared().messages_out.is_full())
     return Route::Parked(WaitCause::kMessages);
   if (command.Has(kAllPartitions) && session.transaction == nullptr && !session.visiting) {
     const Route route = JudgeWholeNode(session, command, argv, came_us);
@@ -291,7 +288,7 @@ Route CallRouter::JudgeWithoutSlot(Session& session, const Command& command, Arg
                          command.spec.group == torc::Group::kScripting;
   if (!may_write) return {};
   if (const auto route = JudgeLocks(session, command, argv)) return *route;
-  NoteWrite(session, std::nullopt, state_->running.write_copies, state_->parts);
+  NoteWrite(session, std::nullopt, state_->replies.wanted(), state_->parts);
   return {};
 }
 
@@ -309,7 +306,7 @@ ReadLevel CallRouter::ReadLevelOf(const Session& session) const {
 
 Route CallRouter::JudgeElsewhere(Session& session, const Command& command,
                                  std::optional<int64_t> came_us) {
-  const PartitionId partition = state_->PartitionOfSlot(state_->running.slot);
+  const PartitionId partition = state_->PartitionOfSlot(session.slot);
   const ReadLevel level = ReadLevelOf(session);
   const bool takes_copy = level.copies != ReadCopies::kMost && MayReadCopy(command) &&
                           session.transaction == nullptr && !IsTriedInSlot(session, command);
@@ -320,9 +317,8 @@ Route CallRouter::JudgeElsewhere(Session& session, const Command& command,
   }
   if (state_->parts.forwards && command.Has(kRunsFunction)) {
     // A library that was just loaded here may not have reached the node that runs the call yet.
-    const int64_t now_us = state_->parts.now().value();
-    if (metadata_->has_pending() ||
-        now_us < state_->parts.shared_state->text_kept_at_us + kTextSpreadsUs) {
+    const int64_t now_us = state_->now().value();
+    if (metadata_->has_pending() || now_us < state_->shared().text_kept_at_us + kTextSpreadsUs) {
       state_->copy_reads.RetryAt(now_us + kTextSpreadsUs / 10);
       return Route::Parked(WaitCause::kMetadata);
     }
@@ -331,11 +327,11 @@ Route CallRouter::JudgeElsewhere(Session& session, const Command& command,
   session.reads_copy = takes_copy && current_us != CopyReads::kNoCopy;
   ClusterSession& client = ClusterPartOf(session, state_->parts);
   const bool takes_any = IsEventual(level.copies) && level.age_ms_max == ReadLevel::kAnyAge;
-  const bool may_be_misled = client.said_readonly && session.reads.copies == ReadCopies::kOne &&
-                             state_->parts.shared_state->former_leads.MisleadsClient(
-                                 partition, session.created_unix_ms / 1000);
+  const bool may_be_misled =
+      client.said_readonly && session.reads.copies == ReadCopies::kOne &&
+      state_->shared().former_leads.MisleadsClient(partition, session.created_unix_ms / 1000);
   if (session.reads_copy && (!takes_any || may_be_misled)) {
-    const int64_t now_us = state_->parts.now().value();
+    const int64_t now_us = state_->now().value();
     const CopyReads::Read read{partition, level, current_us, came_us.value_or(now_us), now_us};
     const auto verdict =
         takes_any ? JudgeFormerLead(read) : state_->copy_reads.Judge(session, read);
@@ -349,33 +345,35 @@ Route CallRouter::JudgeElsewhere(Session& session, const Command& command,
   // A read of a tracking client writes to the table of tracked keys, which only a turn may do.
   const bool is_routed_again =
       !state_->Holds(partition) ||
-      (session.tracking != nullptr && !state_->parts.shard->services().ReachesObservers());
+      (session.tracking != nullptr && !state_->services().ReachesObservers());
   return session.reads_copy && is_routed_again ? Route() : Elsewhere(partition);
 }
 
-std::string_view CallRouter::RefusalInScript(DbIndex db, const Command& command, Argv argv) {
-  if (state_->available.in_use() && !state_->available.AreAllStrong(db, command, argv)) {
+std::string_view CallRouter::RefusalInScript(const Session& script, const Command& command,
+                                             Argv argv) {
+  if (state_->available.in_use() && !state_->available.AreAllStrong(script.db, command, argv)) {
     return "ERR Script attempted to access an available key (cluster-available-prefix)";
   }
-  if (!SlotOfCall(command, argv, {}, &state_->running.slot)) {
+  int& slot = script.script_caller->slot;
+  if (!SlotOfCall(command, argv, {}, &slot)) {
     return "ERR Script attempted to access keys that do not hash to the same slot";
   }
-  if (state_->running.slot == kNoSlot) return {};
-  const PartitionId partition = state_->PartitionOfSlot(state_->running.slot);
+  if (slot == kNoSlot) return {};
+  const PartitionId partition = state_->PartitionOfSlot(slot);
   if (!state_->GroupOf(partition).leading) {
     return "ERR Script attempted to access a non local key in a cluster node";
   }
-  state_->touched.Add(partition);
+  state_->replies.touched().Add(partition);
   return {};
 }
 
 Route CallRouter::ReadCopy(Session& session, const Command& command, Argv argv, Route route) {
-  const Services& services = state_->parts.shard->services();
+  const Services& services = state_->services();
   if (services.keyspace->tier() != nullptr && !session.visiting &&
       AwaitsNamedKeys(services, session, command, argv))
     return Route::Parked(WaitCause::kTier);
-  if (state_->running.slot == kNoSlot) return route;
-  const PartitionId partition = state_->PartitionOfSlot(state_->running.slot);
+  if (session.slot == kNoSlot) return route;
+  const PartitionId partition = state_->PartitionOfSlot(session.slot);
   const bool is_there =
       state_->Of(partition).copy_reads.current_us(partition) != CopyReads::kNoCopy;
   if (!is_there || state_->GroupOf(partition).leading) return route;
@@ -383,38 +381,24 @@ Route CallRouter::ReadCopy(Session& session, const Command& command, Argv argv, 
   copies.BeginTurn();
   copies.keyspace().expiry().SuspendExpiry(true);  // hide expired keys; the leader deletes them
   peers_.Of(partition).applier_->CatchUp(partition);
-  if (state_->parts.shared_state->copy_faults.Of(partition) != 0) return route;
+  if (state_->shared().copy_faults.Of(partition) != 0) return route;
   copies.Execute(session, argv);
   return {.kind = Route::Kind::kAnswered};
 }
 
 Route CallRouter::Elsewhere(PartitionId partition) const {
-  if (state_->cluster_map.primaries.empty()) return Route::RefusedForNow(errors::kClusterDown);
-  return state_->PrimaryElsewhere(partition) ? Route::Redirect(state_->PrimaryOf(partition))
-                                             : Route{.kind = Route::Kind::kNoLeader};
+  if (state_->map().primaries.empty()) return Route::RefusedForNow(errors::kClusterDown);
+  return state_->map().PrimaryElsewhere(partition)
+             ? Route::Redirect(state_->map().PrimaryOf(partition))
+             : Route{.kind = Route::Kind::kNoLeader};
 }
 
 std::string_view CallRouter::Redirection(const Session& session, const Route& route) {
-  WriteMoved(route.slot, state_->cluster_map.nodes[route.node], session,
-             state_->cluster_map.endpoint_type, &redirect_);
+  WriteMoved(route.slot, state_->map().nodes[route.node], session, state_->map().endpoint_type,
+             &redirect_);
   // Write only on a change: all shards share this cache line.
-  if (!state_->parts.shared_state->has_redirected)
-    state_->parts.shared_state->has_redirected = true;
+  if (!state_->shared().has_redirected) state_->shared().has_redirected = true;
   return redirect_;
-}
-
-void CallRouter::HoldServed(Session& session) {
-  // The client's own shard, which is borrowed, sends the reply.
-  const auto is_home = [&](const ShardState* shard) {
-    return shard->parts.shard->services().outbox == session.outbox;
-  };
-  const auto home = std::find_if(state_->shards.begin(), state_->shards.end(), is_home);
-  const LocalGroup& group = state_->GroupOf(state_->running.last_changed);
-  if (home == state_->shards.end() || !group.leading || group.proposed == group.committed) return;
-  const uint64_t ticket = (*home)->waits.Open(1);
-  state_->AwaitGroup(state_->running.last_changed, WriteCopies::kMost,
-                     {(*home)->parts.shard->index(), ticket});
-  session.replies.HoldNew(ticket | CommitWaits::kTicketBit);
 }
 
 }  // namespace torc::cluster

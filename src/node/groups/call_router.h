@@ -49,17 +49,18 @@ class CallRouter final : public ClusterRouter {
   Route ReadCopy(Session& session, const Command& command, Argv argv, Route route) override;
   void Coordinate(Session& session, const Command& command, Argv argv) override;
   bool AdmitsLookup(PartitionId partition) override;
-  std::string_view RefusalInScript(DbIndex db, const Command& command, Argv argv) override;
-  bool StaysInSlot(DbIndex db, const Command& command, Argv argv) override;
+  std::string_view RefusalInScript(const Session& script, const Command& command,
+                                   Argv argv) override;
+  bool StaysInSlot(const Session& script, const Command& command, Argv argv) override;
   bool IsLocked(const Command& command, Argv argv) override;
-  void HoldServed(Session& session) override;
+  void HoldServed(Session& session) override { state_->replies.HoldServed(session); }
   // Any owner takes a write of available keys, which is idempotent. Only the leader has receipts.
   bool NeedsReceipt(const Command& command) const override { return !command.is_on_available_keys; }
   std::string Recall(const Session& link, const Stamp& stamp) override;
   void KeepReceipt(const Stamp& stamp, std::string_view reply, bool has_effects) override;
 
  private:
-  // Does the work of RouteOf, and leaves the call's slot in RunningCommand::slot.
+  // Does the work of RouteOf, and leaves the call's slot in Session::slot.
   Route Judge(Session& session, const Command& command, Argv argv, const KeyRef& hint);
   // What the reply to a command on a partition that is led and held here has to wait for.
   WriteCopies AwaitedBy(const Command& command, const KeyRef& hint, PartitionId partition);

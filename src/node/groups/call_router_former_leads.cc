@@ -44,11 +44,11 @@ bool IsFlushCall(const Command& command, Argv argv) {
 CopyReads::Verdict CallRouter::JudgeFormerLead(const CopyReads::Read& read) {
   const PartitionId partition = read.partition;
   const bool awaits_transfer_target =
-      state_->Of(partition).paused.Has(partition) &&
-      state_->parts.shared_state->former_leads.WasJustLost(partition, state_->NowS());
+      state_->Of(partition).groups.paused().Has(partition) &&
+      state_->shared().former_leads.WasJustLost(partition, state_->NowS());
   if (awaits_transfer_target) return CopyReads::Verdict::kLater;
-  if (!state_->PrimaryElsewhere(partition) ||
-      state_->cluster_map.nodes[state_->PrimaryOf(partition)].suspect) {
+  if (!state_->map().PrimaryElsewhere(partition) ||
+      state_->map().nodes[state_->map().PrimaryOf(partition)].suspect) {
     return CopyReads::Verdict::kHere;
   }
   return state_->copy_reads.Await(read, read.came_us);
@@ -65,14 +65,11 @@ Route CallRouter::JudgeWholeNode(Session& session, const Command& command, Argv 
     client.flushed_slots = 0;
   }
   // A flush that CLIENT PAUSE holds back begins when the pause ends.
-  if (!is_scan &&
-      state_->parts.shard->services().process->pause.ActiveAt(state_->parts.shard->now()))
-    return {};
-  const int64_t now_us = state_->parts.now().value();
+  if (!is_scan && state_->services().process->pause.ActiveAt(state_->shard().now())) return {};
+  const int64_t now_us = state_->now().value();
   const int64_t since_us = came_us.value_or(now_us);
   Route route;
-  if (state_->cluster_map.primaries.empty() &&
-      state_->parts.shared_state->former_leads.has_recovered()) {
+  if (state_->map().primaries.empty() && state_->shared().former_leads.has_recovered()) {
     route = now_us < since_us + kFlushPatienceUs ? Route::Parked(WaitCause::kLeader)
                                                  : Route::Refused(errors::kClusterDown);
   } else if (is_scan) {
@@ -80,13 +77,12 @@ Route CallRouter::JudgeWholeNode(Session& session, const Command& command, Argv 
   } else {
     const auto db = command.Is(Fanout::kFlushDatabase) ? std::optional(session.db) : std::nullopt;
     route = JudgeFlush(client, db, since_us);
-    if (route.is_local() && state_->parts.shard->exclusive() && state_->available.Flushes(db))
+    if (route.is_local() && state_->shard().exclusive() && state_->available.Flushes(db))
       route = FlushAvailable(session, db);
   }
   if (route.kind == Route::Kind::kParked) state_->copy_reads.RetryAt(now_us + kLookAgainUs);
   // A local command is routed again once all shards are borrowed.
-  if (route.kind == Route::Kind::kParked ||
-      (route.is_local() && !state_->parts.shard->exclusive())) {
+  if (route.kind == Route::Kind::kParked || (route.is_local() && !state_->shard().exclusive())) {
     client.waits_since_us = since_us;
   }
   return route;
@@ -95,16 +91,12 @@ Route CallRouter::JudgeWholeNode(Session& session, const Command& command, Argv 
 // Ensures that the copies the scan reads have every write acknowledged before the scan began.
 Route CallRouter::JudgeScan(Argv argv, int64_t came_us) {
   const std::optional<uint64_t> cursor = ParseScanCursor(argv[1]);
-  if (!cursor || state_->cluster_map.primaries.empty()) return {};
-  FormerLeads& former = state_->parts.shared_state->former_leads;
-  const int64_t now_ms = state_->parts.shard->now().value();
-  if (former.ScannedHere(now_ms / 1000)) {
-    state_->outgoing.push_back(
-        {.kind = ToConsensus::Kind::kPublish, .payload = EncodeScanNotice()});
-    state_->parts.shared_state->messages_out.Add(state_->outgoing.back().payload.size());
-  }
+  if (!cursor || state_->map().primaries.empty()) return {};
+  FormerLeads& former = state_->shared().former_leads;
+  const int64_t now_ms = state_->shard().now().value();
+  if (former.ScannedHere(now_ms / 1000)) state_->post.Publish(EncodeScanNotice());
   const NodeCursor at(*cursor, static_cast<int>(state_->groups.size()), now_ms / 1000);
-  const int64_t now_us = state_->parts.now().value();
+  const int64_t now_us = state_->now().value();
   const int64_t needed_us = std::min(came_us, now_us + ((at.began_s + 1) * 1000 - now_ms) * 1000);
   Route route;
   for (uint64_t i = at.partition; i < state_->groups.size(); ++i) {
@@ -124,7 +116,7 @@ Route CallRouter::JudgeScan(Argv argv, int64_t came_us) {
 // leads.
 Route CallRouter::JudgeFlush(ClusterSession& client, std::optional<DbIndex> db, int64_t came_us) {
   const int64_t until_us = came_us + kFlushPatienceUs;
-  const bool is_late = state_->parts.now().value() >= until_us;
+  const bool is_late = state_->now().value() >= until_us;
   if (client.flush != nullptr && !client.flush->is_done) {
     return is_late ? Route::Refused(kFlushUnconfirmed) : Route::Parked(WaitCause::kCopies);
   }
@@ -135,9 +127,8 @@ Route CallRouter::JudgeFlush(ClusterSession& client, std::optional<DbIndex> db, 
   for (size_t i = 0; i < state_->groups.size(); ++i) {
     const PartitionId partition(static_cast<uint16_t>(i));
     if (state_->GroupOf(partition).leading) {
-      hands_over |= state_->Of(partition).paused.Has(partition);
-    } else if (!client.flushed[i] &&
-               state_->parts.shared_state->former_leads.IsFlushed(partition, now_s)) {
+      hands_over |= state_->Of(partition).groups.paused().Has(partition);
+    } else if (!client.flushed[i] && state_->shared().former_leads.IsFlushed(partition, now_s)) {
       handed_over.push_back(partition);
     }
   }
@@ -145,14 +136,14 @@ Route CallRouter::JudgeFlush(ClusterSession& client, std::optional<DbIndex> db, 
   if (handed_over.empty())
     return hands_over && !is_late ? Route::Parked(WaitCause::kLeader) : Route();
   // An operator who flushes a drained node does not mean to delete the cluster's keys.
-  if (IsDrained(state_->cluster_map)) return Route::Refused(kFlushAfterDrain);
+  if (IsDrained(state_->map())) return Route::Refused(kFlushAfterDrain);
   if (is_late) return Route::Refused(kFlushUnconfirmed);
   for (const PartitionId partition : handed_over) client.flushed[partition.value()] = true;
   client.flush = std::make_shared<RemoteFlush>();
   client.flush->partitions = std::move(handed_over);
   client.flush->db = db;
   client.flush->until_us = until_us;
-  state_->outgoing.push_back({.kind = ToConsensus::Kind::kFlush, .flush = client.flush});
+  state_->post.Send({.kind = ToConsensus::Kind::kFlush, .flush = client.flush});
   return Route::Parked(WaitCause::kCopies);
 }
 
@@ -161,13 +152,13 @@ Route CallRouter::FlushAvailable(Session& session, std::optional<DbIndex> db) {
   constexpr int64_t kPauseUs = 1000;
   ClusterSession& client = ClusterPartOf(session, state_->parts);
   const auto is_flushed = [&](PartitionId partition) {
-    return state_->GroupOf(partition).leading || !state_->PrimaryElsewhere(partition) ||
+    return state_->GroupOf(partition).leading || !state_->map().PrimaryElsewhere(partition) ||
            client.flushed[partition.value()];
   };
   client.flushed_slots =
       state_->available.Flush(db, is_flushed, client.flushed_slots, session.write_copies);
   if (client.flushed_slots == kSlotCount) return {};
-  state_->copy_reads.RetryAt(state_->parts.now().value() + kPauseUs);
+  state_->copy_reads.RetryAt(state_->now().value() + kPauseUs);
   return Route::Parked(WaitCause::kAvailable);
 }
 

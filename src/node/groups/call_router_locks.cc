@@ -45,7 +45,7 @@ std::optional<MonoUs> CallRouter::LockedSince(const Command& command, Argv argv,
   // A script may touch any key of its slot.
   if (is_script) needed.AddWhole(LockMode::kExclusive);
   for (const CallKey& key : KeysOfCall(command, DbIndex(0), argv)) {
-    needed.Add(state_->parts.shard->keyspace().HashOf(key.text), key.mode);
+    needed.Add(state_->keyspace().HashOf(key.text), key.mode);
   }
   return state_->Of(partition).locks.BlockedSince(partition, needed);
 }
@@ -53,7 +53,7 @@ std::optional<MonoUs> CallRouter::LockedSince(const Command& command, Argv argv,
 std::optional<Route> CallRouter::JudgeLocks(const Session& session, const Command& command,
                                             Argv argv) {
   // A call without a slot has asked for that lock before anything else.
-  if (state_->running.slot != kNoSlot) {
+  if (session.slot != kNoSlot) {
     if (const auto route = calls_->coordinator().AwaitMetadataLock(session, command)) return route;
   }
   bool has_locks = false;
@@ -63,13 +63,13 @@ std::optional<Route> CallRouter::JudgeLocks(const Session& session, const Comman
   if (session.transaction == nullptr) {
     // A trial that meets a lock on another key is taken back.
     since =
-        LockedSince(command, argv, state_->running.slot,
+        LockedSince(command, argv, session.slot,
                     IsTriedInSlot(session, command) ? Touches::kOnlyItsKeys : Touches::kWhatItMay);
   } else if (command.Has(kRunsQueue)) {
     std::vector<std::string_view> views;
     for (size_t i = 0; i < session.transaction->size(); ++i) {
       KeepOldest(&since, LockedSince(session.transaction->command(i),
-                                     session.transaction->Args(i, &views), state_->running.slot));
+                                     session.transaction->Args(i, &views), session.slot));
     }
     // A committed transaction may be about to change a key that the client watches.
     for (const auto& [table, watch] : session.watches) {
@@ -82,8 +82,8 @@ std::optional<Route> CallRouter::JudgeLocks(const Session& session, const Comman
   // The lock may be held for as long as another partition is down. Other clients' commands must not
   // queue up behind this one, so it goes back to its client's node or shard, and is sent again.
   const bool holds_up_others = session.forward_round != 0 || session.visiting;
-  const bool is_stuck = state_->parts.now() >= *since + kLockIsStuckUs;
-  if (!is_stuck || state_->running.slot == kNoSlot || (!holds_up_others && !session.standalone)) {
+  const bool is_stuck = state_->now() >= *since + kLockIsStuckUs;
+  if (!is_stuck || session.slot == kNoSlot || (!holds_up_others && !session.standalone)) {
     return Route::Parked(WaitCause::kLock);
   }
   NoteRefused(session);
@@ -104,7 +104,7 @@ void CallRouter::NoteRefused(const Session& session) {
 }
 
 Route CallRouter::SendBack() const {
-  const std::vector<ClusterNodeView>& nodes = state_->cluster_map.nodes;
+  const std::vector<ClusterNodeView>& nodes = state_->map().nodes;
   return Route::Redirect(
       static_cast<uint16_t>(std::ranges::find_if(nodes, &ClusterNodeView::myself) - nodes.begin()));
 }
@@ -113,13 +113,13 @@ bool CallRouter::AwaitsLock(const Command& command, Argv argv) {
   int slot = kNoSlot;
   if (!SlotOfCall(command, argv, {}, &slot)) return false;
   const std::optional<MonoUs> since = LockedSince(command, argv, slot);
-  return since.has_value() && state_->parts.now() < *since + kLockIsStuckUs;
+  return since.has_value() && state_->now() < *since + kLockIsStuckUs;
 }
 
-bool CallRouter::StaysInSlot(DbIndex db, const Command& command, Argv argv) {
+bool CallRouter::StaysInSlot(const Session& script, const Command& command, Argv argv) {
   return calls_->coordinator().RunsAtLeader(command, argv) &&
-         RefusalInScript(db, command, argv).empty() &&
-         !LockedSince(command, argv, state_->running.slot).has_value();
+         RefusalInScript(script, command, argv).empty() &&
+         !LockedSince(command, argv, script.script_caller->slot).has_value();
 }
 
 bool CallRouter::IsLocked(const Command& command, Argv argv) {

@@ -34,7 +34,7 @@ void ShardCalls::Follow(PartitionId partition) {
 }
 
 bool ShardCalls::MustStandStill() const {
-  Shard& shard = *state_->parts.shard;
+  Shard& shard = state_->shard();
   return shard.yielding() || shard.keyspace().locks().keys_are_locked() ||
          !shard.gate().busy.empty() || shard.gate().has_ended;
 }
@@ -75,7 +75,7 @@ void ShardCalls::WorkOn() {
   if (!participant_.is_idle()) look_at_ = std::min(look_at_, now + kTxnLookUs);
   if (participant_.has_interests()) look_at_ = std::min(look_at_, now + kWaitPollUs);
   listeners_.EndTurn();
-  if (now >= listen_at_ && state_->parts.shard->exclusive()) listen_at_ = listeners_.Look();
+  if (now >= listen_at_ && state_->shard().exclusive()) listen_at_ = listeners_.Look();
   if (listen_at_ == MonoUs(INT64_MAX) && listeners_.is_needed()) listen_at_ = now + kListenRenewUs;
   const bool needs_all = now >= std::min(listen_at_, node_calls_.due()) ||
                          link_.needs_all_shards() || coordinator_.needs_all_shards();

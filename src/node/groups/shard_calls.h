@@ -46,11 +46,6 @@ class ShardCalls {
   // A command that takes long is in its middle.
   bool MustStandStill() const;
   MonoUs now() const { return link_.now(); }
-  // As ShardState's.
-  int64_t failover_wait_us() const { return state_->failover_wait_us(); }
-  bool IsDown(int slot) const {
-    return slot != kNoSlot && state_->IsDown(state_->PartitionOfSlot(slot));
-  }
 
  private:
   bool is_quiet() const {

@@ -19,7 +19,7 @@ void ShardCluster::Abandon(Session& session) {
 
 void ShardCluster::Unblock(const Session& session, std::string_view error) {
   for (const ShardCluster* peer : peers_) {
-    if (peer->state_->parts.shard->services().outbox == session.outbox)
+    if (peer->state_->services().outbox == session.outbox)
       peer->calls_->coordinator().Unblock(session, error);
   }
 }
@@ -32,8 +32,8 @@ int ShardCluster::ListAvailable(DbIndex db, int slot, size_t count_goal,
 
 ClusterInterface::Scanned ShardCluster::ScanOf(PartitionId partition, int64_t began_s) const {
   ShardState& shard = state_->Of(partition);
-  if (state_->GroupOf(partition).leading) return {.keyspace = &shard.parts.shard->keyspace()};
-  const FormerLeads& former = state_->parts.shared_state->former_leads;
+  if (state_->GroupOf(partition).leading) return {.keyspace = &shard.keyspace()};
+  const FormerLeads& former = state_->shared().former_leads;
   if (!former.IsScanned(partition, began_s)) return {};
   if (shard.copy_reads.current_us(partition) != CopyReads::kNoCopy) {
     return {.keyspace = &shard.copies()};
@@ -42,19 +42,17 @@ ClusterInterface::Scanned ShardCluster::ScanOf(PartitionId partition, int64_t be
 }
 
 void ShardCluster::Publish(std::string_view channel, std::string_view message) {
-  state_->outgoing.push_back(
-      {.kind = ToConsensus::Kind::kPublish, .payload = EncodeMessage(channel, message)});
-  state_->parts.shared_state->messages_out.Add(state_->outgoing.back().payload.size());
+  state_->post.Publish(EncodeMessage(channel, message));
 }
 
 void ShardCluster::Ask(AdminRequest admin_request) {
   ToConsensus message{.kind = ToConsensus::Kind::kAdminRequest};
   message.admin_request = std::make_unique<AdminRequest>(std::move(admin_request));
-  state_->outgoing.push_back(std::move(message));
+  state_->post.Send(std::move(message));
 }
 
 ClusterFigures ShardCluster::figures() const {
-  const SharedNodeState& shared_state = *state_->parts.shared_state;
+  const SharedNodeState& shared_state = state_->shared();
   return {.messages_sent = shared_state.frames_sent,
           .messages_received = shared_state.frames_received,
           .bytes_sent = shared_state.bytes_sent,

@@ -32,11 +32,11 @@ class ShardCluster final : public ClusterInterface {
   }
   ChangesRead ReadChanges(std::string* place, bool with_available,
                           const ChangeVisitor& visit) const override {
-    return state_->parts.shared_state->changes.Read(place, visit, with_available);
+    return state_->shared().changes.Read(place, visit, with_available);
   }
   Scanned ScanOf(PartitionId partition, int64_t began_s) const override;
   void Publish(std::string_view channel, std::string_view message) override;
-  const ClusterMap& cluster_map() const override { return state_->cluster_map; }
+  const ClusterMap& cluster_map() const override { return state_->map(); }
   std::string_view RefusalOfText(std::string_view name, size_t bytes) const override {
     return metadata_->RefusalOfText(name, bytes);
   }
@@ -56,9 +56,7 @@ class ShardCluster final : public ClusterInterface {
     calls_->listeners().Redirect(target, keys);
   }
   void Ask(AdminRequest admin_request) override;
-  std::vector<ClusterLinkView> links() const override {
-    return state_->parts.shared_state->links.Get();
-  }
+  std::vector<ClusterLinkView> links() const override { return state_->shared().links.Get(); }
   std::optional<uint64_t> ServingTerm(PartitionId partition) const override {
     const LocalGroup& group = state_->GroupOf(partition);
     return group.leading ? std::optional<uint64_t>(group.term.value()) : std::nullopt;

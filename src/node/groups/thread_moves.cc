@@ -4,7 +4,6 @@
 
 #include "command/index_control.h"
 #include "node/driver_bug.h"
-#include "node/groups/shard_groups.h"
 #include "store/tier/keyspace_tier.h"
 
 namespace torc::cluster {
@@ -18,7 +17,7 @@ constexpr size_t kReclaimedBeforeMove = 1000;
 }  // namespace
 
 void ThreadMoves::Add(PartitionId partition, size_t to) {
-  const bool is_other = to < groups_->shards_.size() && groups_->shards_[to] != groups_;
+  const bool is_other = to < state_->shards().size() && to != state_->index();
   if (is_other && std::ranges::count(moves_, partition, &Move::partition) == 0)
     moves_.push_back({partition, to});
 }
@@ -28,30 +27,26 @@ void ThreadMoves::GiveUp(PartitionId partition) {
 }
 
 void ThreadMoves::End() {
-  groups_->state_.available.set_moving(std::nullopt);
-  if (attempt_.has_paused) {
-    groups_->calls_.key_leases().Reopen(moves_.front().partition);
-    groups_->state_.paused.Resume(moves_.front().partition);
-  }
+  state_->available.set_moving(std::nullopt);
+  if (attempt_.has_paused) parts_.roles->Resume(moves_.front().partition);
   moves_.pop_front();
-  attempt_ = {.try_at = groups_->state_.parts.now() + kThreadMoveRetryUs};
+  attempt_ = {.try_at = state_->now() + kThreadMoveRetryUs};
 }
 
 bool ThreadMoves::IsStillWanted() const {
-  const ShardState& state = groups_->state_;
+  const ShardState& state = *state_;
   const PartitionId partition = moves_.front().partition;
-  return state.groups[partition.value()].leading && state.parts.now() < attempt_.until &&
-         state.paused.Has(partition) == attempt_.has_paused &&
-         groups_->calls_.key_leases().IsClosed(partition) == attempt_.has_paused;
+  return state.groups[partition].leading && state.now() < attempt_.until &&
+         state.groups.paused().Has(partition) == attempt_.has_paused &&
+         parts_.calls->key_leases().IsClosed(partition) == attempt_.has_paused;
 }
 
 void ThreadMoves::WorkOn() {
-  const ShardState& state = groups_->state_;
-  const MonoUs now = state.parts.now();
+  const ShardState& state = *state_;
+  const MonoUs now = state.now();
   if (now < attempt_.try_at) return;
   attempt_.try_at = now + kThreadMoveRetryUs;
-  attempt_.until =
-      std::min(attempt_.until, now + kThreadMoveStepUs + 2 * state.cluster_map.distance_us);
+  attempt_.until = std::min(attempt_.until, now + kThreadMoveStepUs + 2 * state.map().distance_us);
   if (!IsStillWanted()) return End();
   if (attempt_.has_paused && !IsSettled(moves_.front().partition)) return;
   if (std::exchange(awaits_shards_, true)) return;
@@ -61,86 +56,81 @@ void ThreadMoves::WorkOn() {
   });
 }
 
-bool ThreadMoves::IsAtRest(ShardGroups& shard) {
-  ShardState& state = shard.state_;
+bool ThreadMoves::IsAtRest() const {
+  ShardState& state = *state_;
   const auto is_busy = [](Keyspace& keyspace) {
     // Garbage may share parts with live values, and these are counted by one thread only.
     keyspace.graveyard().Reclaim(kReclaimedBeforeMove);
     return keyspace.snapshot().under_way() || keyspace.graveyard().has_garbage();
   };
-  return !shard.calls_.MustStandStill() && !state.saver.busy() && !state.available.survey() &&
-         !state.parts.shard->services().process->indexes->needs_tick() &&
-         !is_busy(state.parts.shard->keyspace()) && !is_busy(state.copies());
+  return !parts_.calls->MustStandStill() && !state.saver.busy() && !state.available.survey() &&
+         !state.services().process->indexes->needs_tick() && !is_busy(state.keyspace()) &&
+         !is_busy(state.copies());
 }
 
 bool ThreadMoves::IsSettled(PartitionId partition) const {
-  const ShardState& state = groups_->state_;
+  const ShardState& state = *state_;
   const GroupTail& tail = state.GroupOf(partition).tail;
   return !attempt_.has_leases && tail.empty() && !tail.has_waits() &&
-         !IsAnyAbout<ToConsensus>(state.outgoing, partition) &&
-         !IsAnyAbout<ToShard>(std::span(groups_->messages_).subspan(groups_->handled_), partition);
+         !state.post.HasAnyAbout(partition) && !parts_.messages->HasAnyAbout(partition);
 }
 
 void ThreadMoves::Step() {
-  ShardState& state = groups_->state_;
-  if (groups_->calls_.MustStandStill() || (!attempt_.has_paused && !serve_all_())) return;
+  ShardState& state = *state_;
+  if (parts_.calls->MustStandStill() || (!attempt_.has_paused && !serve_all_())) return;
   if (moves_.empty() || !IsStillWanted()) return;
   const auto [partition, to] = moves_.front();
-  ShardGroups& target = *groups_->shards_[to];
-  if (!state.undo.empty()) state.parts.shard->keyspace().undo().Forget(state.undo.TakeAll());
-  if (!IsAtRest(*groups_) || !IsAtRest(target)) return;
+  ThreadMoves& target = peers_[to];
+  state.keyspace().undo().ForgetLogged();
+  if (!IsAtRest() || !target.IsAtRest()) return;
   if (!std::exchange(attempt_.has_paused, true)) {
     attempt_.until = MonoUs(INT64_MAX);
     state.available.set_moving(partition);
-    state.paused.Pause(partition, MonoUs(INT64_MAX));
-    groups_->calls_.key_leases().Close(partition, [this] { attempt_.has_leases = false; });
+    state.groups.paused().Pause(partition, MonoUs(INT64_MAX));
+    parts_.calls->key_leases().Close(partition, [this] { attempt_.has_leases = false; });
   }
-  groups_->calls_.link().Release();
-  if (!IsSettled(partition) || !state.available.MayGive(partition, &target.state_.available) ||
+  parts_.calls->link().Release();
+  if (!IsSettled(partition) || !state.available.MayGive(partition, &target.state_->available) ||
       !state.parts.port->reassign(partition, to))
     return;
   Switch(partition, target);
-  ++state.parts.shared_state->thread_moves;
+  ++state.shared().thread_moves;
   End();
   // The target may sleep, and the requests that wait are tried again only at the start of a turn.
-  state.parts.shard->services().router->Notify(to, [] {});
+  state.services().router->Notify(to, [] {});
   state.parts.port->wake();
 }
 
-void ThreadMoves::Switch(PartitionId partition, ShardGroups& target) {
-  ShardState& from = groups_->state_;
-  ShardState& to = target.state_;
-  LocalGroup& old_group = from.groups[partition.value()];
-  LocalGroup& new_group = to.groups[partition.value()];
-  new_group.handed_interests = groups_->calls_.participant().InterestsToHand(partition);
+void ThreadMoves::Switch(PartitionId partition, ThreadMoves& target) {
+  ShardState& from = *state_;
+  ShardState& to = *target.state_;
+  LocalGroup& old_group = from.groups[partition];
+  LocalGroup& new_group = to.groups[partition];
+  new_group.handed_interests = parts_.calls->participant().InterestsToHand(partition);
   old_group.ForgetHandedInterests();
-  to.copies().partitions().PutPartition(partition, groups_->StopServing(partition));
+  to.copies().partitions().PutPartition(partition, parts_.roles->StopServing(partition));
   if (const KeyspaceTier* const tier = from.copies().tier()) tier->reads().VoidJobs();
   from.copy_reads.SetCurrent(partition, CopyReads::kNoCopy);
-  from.touched.EraseIf([=](PartitionId touched) { return touched == partition; });
-  std::erase(from.unsettled, partition);
+  from.replies.touched().EraseIf([=](PartitionId touched) { return touched == partition; });
   from.available.Give(partition, &to.available);
-  old_group.listed = false;
-  old_group.leading = false;
-  Keyspace& served = from.parts.shard->keyspace();
+  from.groups.NoteLost(partition);
+  Keyspace& served = from.keyspace();
   served.watches().NoteChangeOf(
       [&](std::string_view key) { return served.Ref(key).partition == partition; });
 
-  const ProcessServices& process = *from.parts.shard->services().process;
-  for (ShardState* shard : from.shards) shard->owners[partition.value()] = &to;
-  process.dataset->SetOwner(partition, &to.parts.shard->keyspace());
+  const ProcessServices& process = *from.services().process;
+  to.Own(partition);
   // The partition's tracker compares the numbers of its units.
-  to.last_number = std::max(to.last_number, from.last_number);
-  target.router_.TakeRefusedRounds(groups_->router_);
-  target.Lead(partition, old_group.term);
+  to.post.NumberAfter(from.post.last_number());
+  target.parts_.router->TakeRefusedRounds(*parts_.router);
+  target.parts_.roles->Lead(partition, old_group.term);
   new_group.served = true;
   new_group.committed_index = old_group.committed_index;
   process.indexes->NoteMoved(partition);
   // Both at once: were one held up, the partition would count as overhead, and keys be evicted for it.
-  if (!from.parts.shard->eviction().may_evict() || IsPlanted(DriverBug::kMovedKeysUnweighed))
-    return;
-  for (ShardGroups* shard : {groups_, &target})
-    shard->shared_eviction_.Weigh(*process.dataset, from.parts.now());
+  if (!from.shard().eviction().may_evict() || IsPlanted(DriverBug::kMovedKeysUnweighed)) return;
+  for (const ThreadMoves* shard : {this, &target})
+    shard->parts_.shared_eviction->Weigh(*process.dataset, from.now());
 }
 
 }  // namespace torc::cluster

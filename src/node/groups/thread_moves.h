@@ -15,15 +15,23 @@
 #include <functional>
 #include <utility>
 
-#include "base/ids.h"
+#include "node/groups/message_queue.h"
+#include "node/groups/shard_roles.h"
 
 namespace torc::cluster {
 
-class ShardGroups;
-
 class ThreadMoves {
  public:
-  explicit ThreadMoves(ShardGroups* groups) : groups_(groups) {}
+  // All must outlive it.
+  struct Parts {
+    ShardCalls* calls;
+    CallRouter* router;
+    ShardRoles* roles;
+    SharedEviction* shared_eviction;
+    const MessageQueue* messages;
+  };
+  ThreadMoves(ShardState* state, Parts parts) : state_(state), parts_(parts) {}
+  Peers<ThreadMoves>& peers() { return peers_; }
 
   // `serve_all` runs the requests that other shards have for this one, and returns false if any is left.
   void set_serve_all(std::function<bool()> serve_all) { serve_all_ = std::move(serve_all); }
@@ -55,11 +63,13 @@ class ThreadMoves {
   void End();
   bool IsStillWanted() const;
   // Whether the shard's keyspaces could take a partition, or let one go.
-  static bool IsAtRest(ShardGroups& shard);
+  bool IsAtRest() const;
   bool IsSettled(PartitionId partition) const;
-  void Switch(PartitionId partition, ShardGroups& target);
+  void Switch(PartitionId partition, ThreadMoves& target);
 
-  ShardGroups* groups_;
+  ShardState* state_;
+  Parts parts_;
+  Peers<ThreadMoves> peers_{state_, this};
   std::function<bool()> serve_all_;
   std::deque<Move> moves_;
   Attempt attempt_;

@@ -32,9 +32,21 @@ int64_t LeavingBytes(const Keyspace& keyspace, size_t unit_bytes,
 
 }  // namespace
 
+UnitProposer::UnitProposer(ShardState* state, LocalReads* reads, RemoteEvents* events)
+    : state_(state), reads_(reads), events_(events) {
+  state_->keyspace().undo().SetUndo(&undo_);
+  state_->shard().feed().Add(this);
+}
+
+UnitProposer::~UnitProposer() {
+  state_->shard().feed().Remove(this);
+  state_->keyspace().undo().ForgetLogged();
+  state_->keyspace().undo().SetUndo(nullptr);
+}
+
 // Returns nothing for an effect on functions or indexes, which the topology replicates to all nodes.
 std::optional<PartitionId> UnitProposer::PartitionOfEffect(const Effect& effect) const {
-  const Keyspace& keyspace = state_->parts.shard->keyspace();
+  const Keyspace& keyspace = state_->keyspace();
   if (!effect.events.empty() && effect.events.front().event_class != EventClass::kKeyMiss) {
     return keyspace.Ref(effect.events.front().key).partition;
   }
@@ -77,10 +89,8 @@ void UnitProposer::OnEffect(const Effect& effect) {
     unit_rest_ = effect.args[0] == "DEL" ? UndoLog::Rest::kNothing : UndoLog::Rest::kValue;
   }
   if (IsOfWholePartition(effect.args[0])) {
-    if (state_->running.flushed_alone)
-      return PartOf(*state_->running.flushed_alone).encoder.Add(effect.db, effect.args);
-    for (size_t i = 0; i < state_->groups.size(); ++i) {
-      const PartitionId partition(static_cast<uint16_t>(i));
+    if (effect.only) return PartOf(*effect.only).encoder.Add(effect.db, effect.args);
+    for (const PartitionId partition : PartitionSet::All(state_->groups.size())) {
       if (state_->GroupOf(partition).leading) PartOf(partition).encoder.Add(effect.db, effect.args);
     }
   } else if (const std::optional<PartitionId> partition = PartitionOfEffect(effect)) {
@@ -95,9 +105,9 @@ void UnitProposer::OnUnitEnd(uint64_t /*unit*/) {
   if (part_count_ == 0) return events_->SendNew();
   // Commands that changed nothing also leave undo images, even for other partitions.
   state_->ForEachHeld([this](ShardState& shard) {
-    auto images = unit_cause_ == Cause::kCommand
-                      ? shard.undo.TakeAll()
-                      : shard.undo.TakeOf(unit_db_, unit_key_, unit_rest_);
+    UndoLog& undo = *shard.keyspace().undo().log();
+    auto images = unit_cause_ == Cause::kCommand ? undo.TakeAll()
+                                                 : undo.TakeOf(unit_db_, unit_key_, unit_rest_);
     for (auto& [partition, part, has_keys] : parts()) {
       if (&state_->Of(partition) != &shard) continue;
       const auto is_own = [of = partition](const UndoImage& image) {
@@ -113,7 +123,7 @@ void UnitProposer::OnUnitEnd(uint64_t /*unit*/) {
       if (part_count_ > 1 && !has_keys && own.empty()) continue;
       Propose(partition, &part, std::move(own));
     }
-    if (!images.empty()) shard.parts.shard->keyspace().undo().Forget(std::move(images));
+    if (!images.empty()) shard.keyspace().undo().Forget(std::move(images));
   });
   if (std::exchange(part_count_, 0) > 1) parts_.resize(1);
   parts_.front().encoder.Clear();
@@ -124,8 +134,8 @@ void UnitProposer::ProposeWithoutChange(PartitionId partition,
   UnitEncoder unit;
   unit.Add(kSystemDb, std::vector<std::string_view>(effect.begin(), effect.end()));
   LocalGroup& group = state_->GroupOf(partition);
-  group.proposed = ++state_->last_number;
-  state_->outgoing.push_back(
+  group.proposed = state_->post.NextNumber();
+  state_->post.Send(
       {ToConsensus::Kind::kPropose, partition, group.term, group.proposed, unit.bytes()});
   group.tail.Add(group.proposed, {}, 0, 0);
 }
@@ -137,8 +147,8 @@ void UnitProposer::Propose(PartitionId partition, UnitEncoder* unit,
   TORC_CHECK(group.leading, "only a primary changes keys");
   group.ForgetHandedInterests();
   const auto propose = [&](SharedBytes payload) {
-    group.proposed = ++shard.last_number;
-    shard.outgoing.push_back(
+    group.proposed = shard.post.NextNumber();
+    return &shard.post.Send(
         {ToConsensus::Kind::kPropose, partition, group.term, group.proposed, std::move(payload)});
   };
   const size_t unit_bytes = unit->size_bytes();
@@ -148,32 +158,31 @@ void UnitProposer::Propose(PartitionId partition, UnitEncoder* unit,
   } else {
     parts = unit->TakeParts();
     for (const UnitEncoder::Part& part : parts) {
-      propose(part.payload);
-      if (part.uncut) shard.outgoing.back().uncut = std::make_unique<UncutValue>(*part.uncut);
+      ToConsensus* const sent = propose(part.payload);
+      if (part.uncut) sent->uncut = std::make_unique<UncutValue>(*part.uncut);
     }
   }
   events_->Hold(partition, group.proposed);
   if (shard.saver.busy()) shard.saver.NoteUnit(partition, images);
   const int64_t leaving_bytes =
-      unit_cause_ == Cause::kEviction
-          ? LeavingBytes(state_->parts.shard->keyspace(), unit_bytes, images)
-          : 0;
+      unit_cause_ == Cause::kEviction ? LeavingBytes(state_->keyspace(), unit_bytes, images) : 0;
   group.tail.Add(group.proposed, std::move(images), leaving_bytes,
                  unit_cause_ == Cause::kCommand ? unit_bytes : 0);
   if (!parts.empty()) group.tail.KeepParts(std::move(parts));
-  if (!std::exchange(group.listed, true)) shard.unsettled.push_back(partition);
-  state_->running.last_changed = partition;
+  shard.groups.NoteProposed(partition);
+  state_->replies.NoteChanged(partition);
   // No reply waits for an expiry or eviction as such: a command that sees it has touched the
   // partition itself. But an early read has done so without waiting for any unit.
   if (unit_cause_ == Cause::kCommand) {
-    const bool awaits_holders = state_->running.write_copies == WriteCopies::kOne &&
-                                !reads_->MayAcknowledgeEarly(partition);
-    state_->touched.Add(partition,
-                        awaits_holders ? WriteCopies::kMost : state_->running.write_copies);
+    const bool awaits_holders =
+        state_->replies.wanted() == WriteCopies::kOne && !reads_->MayAcknowledgeEarly(partition);
+    state_->replies.touched().Add(partition,
+                                  awaits_holders ? WriteCopies::kMost : state_->replies.wanted());
   }
-  if (state_->touched.has_early_read() && state_->touched.awaited(partition) == WriteCopies::kOne &&
+  if (state_->replies.touched().has_early_read() &&
+      state_->replies.touched().awaited(partition) == WriteCopies::kOne &&
       unit_cause_ != Cause::kCommand) {
-    state_->touched.Add(partition);
+    state_->replies.touched().Add(partition);
   }
 }
 

@@ -16,8 +16,10 @@ namespace torc::cluster {
 class UnitProposer final : public EffectSink {
  public:
   // All must outlive it.
-  UnitProposer(ShardState* state, LocalReads* reads, RemoteEvents* events)
-      : state_(state), reads_(reads), events_(events) {}
+  UnitProposer(ShardState* state, LocalReads* reads, RemoteEvents* events);
+  ~UnitProposer() override;
+  UnitProposer(const UnitProposer&) = delete;
+  UnitProposer& operator=(const UnitProposer&) = delete;
 
   void OnEffect(const Effect& effect) override;
   void OnUnitEnd(uint64_t unit) override;
@@ -41,6 +43,7 @@ class UnitProposer final : public EffectSink {
   LocalReads* reads_;
   RemoteEvents* events_;
   // The state of the unit that is being recorded.
+  UndoLog undo_;
   std::vector<UnitPart> parts_;  // the first is kept between units, to reuse its memory
   size_t part_count_ = 0;        // of this unit
   Cause unit_cause_ = Cause::kCommand;

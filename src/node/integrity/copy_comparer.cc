@@ -39,9 +39,9 @@ MonoUs CopyComparer::due() const {
 }
 
 bool CopyComparer::TakeUse() {
-  const auto& stats = state_->parts.shard->keyspace().stats();
+  const auto& stats = state_->keyspace().stats();
   // A new lead counts too.
-  const uint64_t count = stats.changes + stats.hits + stats.misses + state_->role_changes;
+  const uint64_t count = stats.changes + stats.hits + stats.misses + state_->groups.role_changes();
   bool is_used = std::exchange(use_count_, count) != count;
   for (size_t i = 0; i < state_->groups.size() && !is_used; ++i)
     is_used = reads_->HasHolders(PartitionId(static_cast<uint16_t>(i)));
@@ -62,7 +62,7 @@ void CopyComparer::Work(MonoUs now) {
   if (!is_in_pass_ && Rests(now)) return;
   step_at_ = now + kCompareRetryUs;
   // The keys must be what the units so far have made them.
-  Shard& shard = *state_->parts.shard;
+  Shard& shard = state_->shard();
   if (shard.keyspace().locks().locks_keys() || !shard.services().process->gate.busy.empty() ||
       shard.pause().ActiveAt(shard.now()))
     return;
@@ -76,13 +76,13 @@ void CopyComparer::Work(MonoUs now) {
 }
 
 bool CopyComparer::FindPlace() {
-  const Keyspace& served = state_->parts.shard->keyspace();
+  const Keyspace& served = state_->keyspace();
   const std::vector<DbIndex> databases = served.NonEmptyDatabases();
   // With one copy there is nothing to compare, but the disk tier's rows are still read.
-  const bool is_useful = state_->cluster_map.copies > 1 || served.tier() != nullptr;
+  const bool is_useful = state_->map().copies > 1 || served.tier() != nullptr;
   for (; is_useful && partition_ < state_->groups.size(); ++partition_) {
     const PartitionId partition(static_cast<uint16_t>(partition_));
-    if (state_->groups[partition_].leading && !state_->paused.Has(partition)) {
+    if (state_->groups[partition].leading && !state_->groups.paused().Has(partition)) {
       for (const DbIndex db : databases) {
         if (db < db_ || served.partitions().KeyCount(db, partition) == 0) continue;
         if (std::exchange(db_, db) != db) position_ = 0;
@@ -100,7 +100,7 @@ bool CopyComparer::FindPlace() {
 }
 
 std::optional<ComparedRange> CopyComparer::NextRange() {
-  const Keyspace& served = state_->parts.shard->keyspace();
+  const Keyspace& served = state_->keyspace();
   const PartitionId partition(static_cast<uint16_t>(partition_));
   std::vector<std::pair<uint64_t, size_t>> keys;  // hashes, and bytes in memory
   ComparedRange range{.seed_tag = SeedTagOf(served), .db = db_, .first = position_};
@@ -141,23 +141,22 @@ std::optional<ComparedRange> CopyComparer::NextRange() {
 }
 
 int64_t CopyComparer::Compare(ComparedRange range) {
-  const Keyspace& served = state_->parts.shard->keyspace();
+  const Keyspace& served = state_->keyspace();
   const PartitionId partition(static_cast<uint16_t>(partition_));
   position_ = range.end % kColdEndPosition;
   if (position_ == 0) db_ = DbIndex(db_.value() + 1);
   const std::optional<RangeDigest> digest = DigestOfRange(served, partition, range);
   const RangeDigest own = digest.value_or(RangeDigest());
-  state_->parts.shared_state->keys_compared += own.key_count;
+  state_->shared().keys_compared += own.key_count;
   const bool was_read = digest && (own.key_count > 0 || own.partition_key_count == 0);
-  if (was_read && state_->cluster_map.copies > 1) {
-    const uint64_t term = state_->groups[partition_].term.value();
+  if (was_read && state_->map().copies > 1) {
+    const uint64_t term =
+        state_->groups[PartitionId(static_cast<uint16_t>(partition_))].term.value();
     range.number = HashBytes(
-        Format("%zu %" PRIu64 " %" PRIu64, state_->parts.shard->index(), term, state_->last_number),
-        0);
-    state_->outgoing.push_back(
-        {ToConsensus::Kind::kDigest, partition, Term(own.digest), range.number});
+        Format("%zu %" PRIu64 " %" PRIu64, state_->index(), term, state_->post.last_number()), 0);
+    state_->post.Send({ToConsensus::Kind::kDigest, partition, Term(own.digest), range.number});
     propose_(partition, EffectOf(range));
-    state_->HandOver();
+    state_->post.HandOver();
   }
   uint64_t led_keys = 1;
   for (const DbIndex db : served.NonEmptyDatabases()) led_keys += served.KeyCount(db);

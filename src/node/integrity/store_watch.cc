@@ -12,16 +12,15 @@ void StoreWatch::Look(MonoUs now) {
   constexpr int64_t kStoreLookUs = 200'000;
   if (now < look_at_) return;
   look_at_ = now + kStoreLookUs;
-  const KeyspaceTier* const tier = state_->parts.shard->keyspace().tier();
+  const KeyspaceTier* const tier = state_->keyspace().tier();
   if (tier != nullptr) LookAtPartitions(*tier);
-  if (state_->parts.shard->index() == 0) LookAtProcess(tier);
+  if (state_->index() == 0) LookAtProcess(tier);
 }
 
 void StoreWatch::LookAtPartitions(const KeyspaceTier& tier) {
   if (!std::exchange(has_damaged_rows_, false) && tier.shared().damaged().count() == 0) return;
-  CopyFaults& faults = state_->parts.shared_state->copy_faults;
-  for (size_t i = 0; i < state_->groups.size(); ++i) {
-    const PartitionId partition(static_cast<uint16_t>(i));
+  CopyFaults& faults = state_->shared().copy_faults;
+  for (const PartitionId partition : PartitionSet::All(state_->groups.size())) {
     if (&state_->Of(partition) != state_) continue;
     if (tier.HasDamagedRows(partition) || state_->copies().tier()->HasDamagedRows(partition)) {
       has_damaged_rows_ = true;
@@ -34,10 +33,10 @@ void StoreWatch::LookAtPartitions(const KeyspaceTier& tier) {
 
 void StoreWatch::LookAtProcess(const KeyspaceTier* tier) {
   const ColdStoreStats store = tier == nullptr ? ColdStoreStats() : tier->shared().store().stats();
-  SharedNodeState& shared = *state_->parts.shared_state;
+  SharedNodeState& shared = state_->shared();
   // The checkpoint has links to the tier's files.
   if (store.is_damaged && !std::exchange(has_damaged_files_, true)) shared.is_base_stale = true;
-  const IndexControl* const indexes = state_->parts.shard->services().process->indexes;
+  const IndexControl* const indexes = state_->services().process->indexes;
   const bool is_stalled = indexes != nullptr && !indexes->StalledBuild().empty();
   shared.store_troubles = static_cast<uint8_t>((store.is_failing ? kTierTakesNoKeys : 0) |
                                                (is_stalled ? kIndexBuildStalls : 0));

@@ -32,7 +32,7 @@ bool IsLeasable(const Command& command) {
 }
 
 void KeyLeases::Suspend(const ShardState& state) {
-  state.parts.shared_state->leases_keys_from_us = (state.parts.now() + kSuspendLeasesUs).value();
+  state.shared().leases_keys_from_us = (state.now() + kSuspendLeasesUs).value();
 }
 
 KeyLeases::KeyLeases(CallLink* link, Scratch* scratch, Participant* participant)
@@ -75,7 +75,7 @@ MonoUs KeyLeases::EndOfLease(DbIndex db, const KeyRef& key, MonoUs now) const {
 void KeyLeases::Grant(ShardAddress from, const KeyLeaseAsk& ask) {
   const Scratch::Key key(ask.db, ask.key);
   ShardState& state = link_->state();
-  Keyspace& keyspace = state.parts.shard->keyspace();
+  Keyspace& keyspace = state.keyspace();
   const KeyRef ref = keyspace.Ref(key.second);
   const MonoUs now = link_->now();
   const MonoUs until = EndOfLease(key.first, ref, now);
@@ -108,7 +108,7 @@ void KeyLeases::Grant(ShardAddress from, const KeyLeaseAsk& ask) {
 
 Words KeyLeases::RunReads(const KeyLeaseAsk& ask, PartitionId partition) {
   ShardState& state = link_->state();
-  Shard& shard = *state.parts.shard;
+  Shard& shard = state.shard();
   Session reader;
   reader.db = ask.db;
   const LockSet no_locks;
@@ -134,7 +134,7 @@ Words KeyLeases::RunReads(const KeyLeaseAsk& ask, PartitionId partition) {
 void KeyLeases::Recall(const Scratch::Key& key, Lease* lease) {
   if (lease->phase != Lease::Phase::kHeld) return;
   lease->phase = Lease::Phase::kRecalled;
-  ++link_->state().parts.shared_state->hot_key_recalls;
+  ++link_->state().shared().hot_key_recalls;
   for (const auto& [reader, until] : lease->readers) {
     link_->Send(reader, Pack(KeyLeaseRevoke{{lease->partition, key.first, key.second, lease->id}}));
   }

@@ -28,7 +28,7 @@ LeasedReplies::LeasedReplies(CallLink* link) : link_(link) {
 }
 
 uint64_t LeasedReplies::HashOf(DbIndex db, std::string_view key) const {
-  return link_->state().parts.shard->keyspace().HashOf(key) + db.value();
+  return link_->state().keyspace().HashOf(key) + db.value();
 }
 
 LeasedReplies::Read* LeasedReplies::FindOrAdd(HotKey* key, int protocol, Argv argv, MonoUs now) {
@@ -87,7 +87,7 @@ bool LeasedReplies::Answer(Session& session, const Command& command, Argv argv) 
 void LeasedReplies::Ask(HotKey* key, MonoUs now) {
   // No two asks have the same serial.
   if (std::exchange(last_asked_at_, now) == now) return;
-  KeyLeaseAsk ask{.partition = link_->state().parts.shard->keyspace().Ref(key->text).partition,
+  KeyLeaseAsk ask{.partition = link_->state().keyspace().Ref(key->text).partition,
                   .db = key->db,
                   .key = key->text,
                   .serial = static_cast<uint64_t>(now.value())};

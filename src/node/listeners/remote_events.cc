@@ -11,14 +11,14 @@ namespace torc::cluster {
 RemoteEvents::RemoteEvents(CallLink* link) : state_(&link->state()) {
   link->Serve<RelayedEvents>({}, [this](ShardAddress /*from*/, RelayedEvents&& events) {
     for (size_t i = 0; i < events.words.size(); i += 2) {
-      PublishToAll(state_->parts.shard->services(), ChannelKind::kChannel, events.words[i],
-                   events.words[i + 1], Audience::kStandalone);
+      PublishToAll(state_->services(), ChannelKind::kChannel, events.words[i], events.words[i + 1],
+                   Audience::kStandalone);
     }
   });
 }
 
 void RemoteEvents::Add(std::string_view channel, std::string_view message) {
-  if (std::ranges::none_of(state_->cluster_map.nodes, HearsEvents)) return;
+  if (std::ranges::none_of(state_->map().nodes, HearsEvents)) return;
   new_.emplace_back(channel);
   new_.emplace_back(message);
 }
@@ -36,7 +36,7 @@ void RemoteEvents::SendHeld(PartitionId partition, uint64_t unit) {
 
 void RemoteEvents::Send(const Words& events) {
   if (events.empty()) return;
-  for (const ClusterNodeView& node : state_->cluster_map.nodes) {
+  for (const ClusterNodeView& node : state_->map().nodes) {
     if (HearsEvents(node)) PostCall(state_, {NodeId(node.id), 0}, Pack(RelayedEvents{events}));
   }
 }

@@ -22,15 +22,15 @@ RemoteListeners::RemoteListeners(CallLink* link) : state_(&link->state()) {
 }
 
 RemoteListeners::~RemoteListeners() {
-  if (!for_keys_.empty()) state_->parts.shard->feed().Remove(this);
+  if (!for_keys_.empty()) state_->shard().feed().Remove(this);
   if (!for_commands_.empty()) process().monitors->set_relay(nullptr);
 }
 
 // --- Telling
 
 void RemoteListeners::Listen(NodeId node, const Step& step) {
-  const MonoUs now = state_->parts.now();
-  const bool is_self = node.value() == state_->cluster_map.own_id;
+  const MonoUs now = state_->now();
+  const bool is_self = node.value() == state_->map().own_id;
   if (!is_self && std::ranges::count(step.args, kCommands) > 0) {
     first().for_commands_[node] = now + kListenLeaseUs;
     first().SetMonitorRelay();
@@ -46,13 +46,13 @@ void RemoteListeners::Listen(NodeId node, const Step& step) {
 }
 
 void RemoteListeners::SetWatching(bool is_watching) {
-  EffectFeed& feed = state_->parts.shard->feed();
+  EffectFeed& feed = state_->shard().feed();
   is_watching ? feed.Add(this) : feed.Remove(this);
-  state_->parts.shared_state->has_key_listeners = is_watching;
+  state_->shared().has_key_listeners = is_watching;
 }
 
 void RemoteListeners::Redirect(ClientId target, std::string_view keys) {
-  for (const ClusterNodeView& node : state_->cluster_map.nodes) {
+  for (const ClusterNodeView& node : state_->map().nodes) {
     if (HearsEvents(node))
       PostCall(state_, {NodeId(node.id), 0}, Pack(RedirectedKeys{target, std::string(keys)}));
   }
@@ -83,7 +83,7 @@ void RemoteListeners::OnEffect(const Effect& effect) {
 void RemoteListeners::OnUnitEnd(uint64_t /*unit*/) {
   if (changed_.empty()) return;
   for (auto& [node, listener] : for_keys_) {
-    if (node.value() != state_->cluster_map.own_id) Tell(node, &listener, {.keys = changed_});
+    if (node.value() != state_->map().own_id) Tell(node, &listener, {.keys = changed_});
   }
   changed_.clear();
 }
@@ -96,10 +96,10 @@ void RemoteListeners::EndTurn() {
 // --- Listening
 
 void RemoteListeners::TakeChanged(ShardAddress from, const ChangedKeys& changed) {
-  const MonoUs now = state_->parts.now();
+  const MonoUs now = state_->now();
   TrackingTable& tracking = *process().tracking;
   bool has_gap = false;
-  if (from.node.value() != state_->cluster_map.own_id) {
+  if (from.node.value() != state_->map().own_id) {
     const auto [speaker, is_new] = speakers_.try_emplace({from.node, from.shard});
     // One that begins to speak long after this node began to listen may have changed keys meanwhile.
     has_gap = is_new ? now > listens_since_ + kListenStartUs
@@ -121,7 +121,7 @@ bool RemoteListeners::is_needed() const {
 }
 
 MonoUs RemoteListeners::Look() {
-  const MonoUs now = state_->parts.now();
+  const MonoUs now = state_->now();
   for (RemoteListeners* peer : peers_) {
     auto& for_keys = peer->for_keys_;
     const size_t ended =
@@ -138,7 +138,7 @@ MonoUs RemoteListeners::Look() {
   Step listen{.op = Step::Op::kListen};
   if (tracks) listen.args.emplace_back(kKeys);
   if (process().monitors->has_standalone()) listen.args.emplace_back(kCommands);
-  for (const ClusterNodeView& node : state_->cluster_map.nodes) {
+  for (const ClusterNodeView& node : state_->map().nodes) {
     if (listen.args.empty() || node.failed) continue;
     PostCall(state_, {NodeId(node.id), 0},
              {.kind = CallMessage::Kind::kNodeCall, .steps = {listen}});

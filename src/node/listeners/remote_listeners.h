@@ -57,7 +57,7 @@ class RemoteListeners final : public EffectSink {
   void OnEffect(const Effect& effect) override;
   void OnUnitEnd(uint64_t unit) override;
   RemoteListeners& first() const { return peers_.first(); }
-  ProcessServices& process() const { return *state_->parts.shard->services().process; }
+  ProcessServices& process() const { return *state_->services().process; }
   void Tell(NodeId node, Listener* listener, ChangedKeys changed);
   void TakeChanged(ShardAddress from, const ChangedKeys& changed);
   // Whether this shard's changes are watched for other nodes. All shards change that together.

@@ -43,12 +43,12 @@ LocalReads::LocalReads(CallLink* link, CopyApplier* applier)
     : link_(link),
       state_(&link->state()),
       applier_(applier),
-      shared_(&state_->parts.shared_state->copy_leases),
+      shared_(&state_->shared().copy_leases),
       dataset_(static_cast<int>(state_->groups.size())) {
   link->Serve({CallMessage::Kind::kRead},
               {.needs_all_shards = [this](const CallMessage& read) { return !HoldsKeysOf(read); }},
               [this](CallMessage&& read) { Answer(read); });
-  const Services& own = state_->parts.shard->services();
+  const Services& own = state_->services();
   dataset_.AddShard(own.keyspace);
   process_.commands = own.process->commands;
   process_.types = own.process->types;
@@ -72,7 +72,7 @@ bool LocalReads::Covers(const Session& session, const Command& command) const {
                           !command.Has(kTouchesKeys);
   return (only_looks || IsOfTimelessType(command)) && state_->parts.options->reads_by_lease &&
          session.tracking == nullptr && session.forward_round == 0 && !session.reads_copy &&
-         !state_->parts.shard->services().process->monitors->any();
+         !state_->services().process->monitors->any();
 }
 
 bool LocalReads::CoversQueue(const Session& session) const {
@@ -99,12 +99,12 @@ bool LocalReads::IsCurrentAtCopy(const KeyRef& key, MonoUs now) const {
   return IsLeased(key.partition, now) &&
          unapplied.last_notice(key.partition) == shared_->Of(key.partition).last_notice &&
          !unapplied.MayHave(key) && !peer.applier_->HasWaiting(key.partition) &&
-         state_->parts.shared_state->copy_faults.Of(key.partition) == 0;
+         state_->shared().copy_faults.Of(key.partition) == 0;
 }
 
 bool LocalReads::AddKey(const Session& session, const Command& command, std::string_view text,
                         MonoUs now) {
-  const KeyRef key = state_->parts.shard->keyspace().Ref(text);
+  const KeyRef key = state_->keyspace().Ref(text);
   if (!state_->Holds(key.partition) || !state_->available.IsPlainlyStrong(session.db, text))
     return false;
   const bool is_used = !session.no_touch && command.spec.group != torc::Group::kGeneric;
@@ -113,9 +113,10 @@ bool LocalReads::AddKey(const Session& session, const Command& command, std::str
     keys_.push_back({key, owner.copy_shard.get(), true, is_used});
     return true;
   }
-  const LocalGroup& group = owner.groups[key.partition.value()];
+  const LocalGroup& group = owner.groups[key.partition];
   keys_.push_back({key, owner.parts.shard});
-  return group.leading && !owner.paused.Has(key.partition) && !group.tail.MayHaveChanged(text) &&
+  return group.leading && !owner.groups.paused().Has(key.partition) &&
+         !group.tail.MayHaveChanged(text) &&
          (!owner.locks.IsWanted(key.partition, key.hash) ||
           IsPlanted(DriverBug::kLockUnseenByRead));
 }
@@ -135,7 +136,7 @@ bool LocalReads::FindEntry(DbIndex db, Key* key) const {
     return false;
   if (key->entry == nullptr)
     return keyspace.tier() == nullptr || !keyspace.tier()->MayBeCold(db, key->ref);
-  const UnixMs latest = state_->parts.shard->now() + (key->is_copy ? kNearDeadlineMs : 0);
+  const UnixMs latest = state_->shard().now() + (key->is_copy ? kNearDeadlineMs : 0);
   return !key->entry->ExpiredAt(latest) && !key->entry->PartsDueAt(latest);
 }
 
@@ -174,12 +175,12 @@ void LocalReads::Open(DbIndex db, MonoUs now) {
 }
 
 bool LocalReads::Admit(const Session& session, const Command& command, Argv argv) {
-  const MonoUs now = state_->parts.now();
+  const MonoUs now = state_->now();
   return FindCurrent(session, command, argv, now) && AdmitKeys(session.db, now);
 }
 
 bool LocalReads::MayAdmitQueue(const Session& session) const {
-  const MonoUs now = state_->parts.now();
+  const MonoUs now = state_->now();
   return AllKeys(*session.transaction, [&](const Command& /*command*/, std::string_view text) {
     return MayAnswer(services_.keyspace->Ref(text), now);
   });
@@ -187,7 +188,7 @@ bool LocalReads::MayAdmitQueue(const Session& session) const {
 
 // No command of a transaction yields, so a long one is no obstacle.
 bool LocalReads::AdmitQueue(const Session& session) {
-  const MonoUs now = state_->parts.now();
+  const MonoUs now = state_->now();
   const auto add = [&](const Command& command, std::string_view text) {
     return AddKey(session, command, text, now);
   };
@@ -199,7 +200,7 @@ bool LocalReads::AdmitQueue(const Session& session) {
 // Each key has been current since before the first was judged, so all are current at that instant.
 bool LocalReads::AdmitKeys(DbIndex db, MonoUs now) {
   const auto is_proven = [&](const Key& key) {
-    return key.is_copy || state_->parts.shared_state->LeaseHolds(key.ref.partition, now);
+    return key.is_copy || state_->shared().LeaseHolds(key.ref.partition, now);
   };
   if (!std::ranges::all_of(keys_, is_proven)) return false;
   Open(db, now);
@@ -213,17 +214,16 @@ bool LocalReads::AdmitKeys(DbIndex db, MonoUs now) {
 
 void LocalReads::NoteDemand(size_t key_count) {
   const int64_t reads_per_s = state_->parts.live->copy_lease_reads_per_s;
-  const int64_t second = state_->parts.shard->now().value() / 1000;
+  const int64_t second = state_->shard().now().value() / 1000;
   if (std::exchange(demand_second_, second) != second) demand_ = 0;
   if (demand_ >= reads_per_s) return;
-  demand_ += static_cast<int64_t>(key_count * state_->shards.size());
-  if (demand_ >= reads_per_s)
-    shared_->wanted_until_us = state_->parts.now().value() + kLeasesWantedUs;
+  demand_ += static_cast<int64_t>(key_count * state_->shards().size());
+  if (demand_ >= reads_per_s) shared_->wanted_until_us = state_->now().value() + kLeasesWantedUs;
 }
 
 bool LocalReads::HasHolders(PartitionId partition) const {
   const int64_t until_us = shared_->Of(partition).granted_until_us;
-  return until_us != INT64_MIN && state_->parts.now().value() < until_us;
+  return until_us != INT64_MIN && state_->now().value() < until_us;
 }
 
 bool LocalReads::MayAcknowledgeEarly(PartitionId partition) {
@@ -233,17 +233,17 @@ bool LocalReads::MayAcknowledgeEarly(PartitionId partition) {
 
 void LocalReads::Lead(PartitionId partition) {
   shared_->Of(partition).early_unit = 0;  // those of earlier terms may never have been appended
-  ages_.NotePartition(partition, state_->parts.now());
+  ages_.NotePartition(partition, state_->now());
 }
 
 void LocalReads::OnLeased(const ToShard& message) {
   unapplied_.OnLeased(message);
-  ages_.NotePartition(message.partition, state_->parts.now());
+  ages_.NotePartition(message.partition, state_->now());
 }
 
 void LocalReads::NoteAges(PartitionId partition, UnitNumber number) {
   if (IsPlanted(DriverBug::kChangeLeavesNoAge)) return;
-  const MonoUs now = state_->parts.now();
+  const MonoUs now = state_->now();
   state_->GroupOf(partition).tail.ForEachImage(number, [&](const UndoImage& image) {
     if (image.db == kSystemDb) return;
     image.is_of_table() ? ages_.NotePartition(partition, now)

@@ -52,7 +52,7 @@ class LocalReads {
   bool HasHolders(PartitionId partition) const;
   // Whether they may wait for those, or for a far node.
   bool MayCommitLate(PartitionId partition) const {
-    return state_->cluster_map.distance_us > 0 || HasHolders(partition);
+    return state_->map().distance_us > 0 || HasHolders(partition);
   }
   // Whether the unit just proposed may be acknowledged before it commits, for `write-copies 1`.
   bool MayAcknowledgeEarly(PartitionId partition);
@@ -62,8 +62,7 @@ class LocalReads {
   void OnLeased(const ToShard& message);
   void OnLogged(const ToShard& message) { unapplied_.OnLogged(message); }
   void OnApply(const ToShard& message) {
-    if (unapplied_.HasLogged(message.partition))
-      unapplied_.OnApply(message, &ages_, state_->parts.now());
+    if (unapplied_.HasLogged(message.partition)) unapplied_.OnApply(message, &ages_, state_->now());
   }
   // Before the units leave the tail.
   void OnCommitted(PartitionId partition, UnitNumber number) {

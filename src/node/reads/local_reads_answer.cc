@@ -65,7 +65,7 @@ bool LocalReads::FindCurrent(const Session& reader, const std::vector<Read>& rea
 void LocalReads::Answer(const CallMessage& read) {
   if (read.steps.empty() || read.steps[0].args.empty()) return;
   const Step& step = read.steps[0];
-  const MonoUs now = state_->parts.now();
+  const MonoUs now = state_->now();
   Session reader;
   reader.visiting = true;
   reader.db = step.db;
@@ -80,9 +80,9 @@ void LocalReads::Answer(const CallMessage& read) {
   if (step.number != 0 && state_->parts.live->copy_lease_reads_per_s > 0 &&
       state_->parts.options->reads_by_lease)
     shared_->wanted_until_us = now.value() + kLeasesWantedUs;
-  const PauseState& pause = state_->parts.shard->pause();
+  const PauseState& pause = state_->shard().pause();
   if (reads.empty() || step.db.value() >= DatabasesOfNode(state_->parts.options->command) ||
-      (pause.mode == PauseMode::kAll && pause.ActiveAt(state_->parts.shard->now()))) {
+      (pause.mode == PauseMode::kAll && pause.ActiveAt(state_->shard().now()))) {
     answer.verdict = CallMessage::Verdict::kLost;
   } else if (!FindCurrent(reader, reads, now)) {
     // FindCurrent stops at the first key that has no source.
@@ -97,8 +97,8 @@ void LocalReads::Answer(const CallMessage& read) {
       ages.Keep(state_->groups.size(), now);
       changed_by = std::max(changed_by, ages.ChangedBy(key.ref));
       // Without a lease the answer waits until the group has confirmed its leader.
-      if (!key.is_copy && !state_->parts.shared_state->LeaseHolds(key.ref.partition, now))
-        state_->touched.Add(key.ref.partition);
+      if (!key.is_copy && !state_->shared().LeaseHolds(key.ref.partition, now))
+        state_->replies.touched().Add(key.ref.partition);
     }
     answer.age_us = static_cast<uint64_t>(now - changed_by);
     Open(reader.db, now);
@@ -123,7 +123,7 @@ void LocalReads::RunForOther(Session& reader, const std::vector<Read>& reads, Ca
   answer->answers.reserve(reads.size());
   for (const Read& read : reads) {
     const size_t from = out.size();
-    CommandContext context(*read.command, read.argv, reader, reply, state_->parts.shard->now(),
+    CommandContext context(*read.command, read.argv, reader, reply, state_->shard().now(),
                            services_, &none);
     read.command->handler(context, ArgCursor(read.argv, 1));
     if (reply.is_over_limit()) {

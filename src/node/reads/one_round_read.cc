@@ -23,7 +23,7 @@ constexpr int64_t kReadRoundUsPerKey = 5;
 // A round that is repeated would send keymiss events twice.
 bool MayReadInRounds(const ShardState& state) {
   const NotificationOptions& events = state.parts.options->notifications;
-  return state.cluster_map.Has(kFeatureShardCalls) &&
+  return state.map().Has(kFeatureShardCalls) &&
          events.classes.find(static_cast<char>(EventClass::kKeyMiss)) == std::string::npos;
 }
 
@@ -83,16 +83,16 @@ OneRoundRead::Part* OneRoundRead::PartFor(const KeyRef& key, MonoUs now) {
   const bool is_first = round_count_ == 1;
   const bool is_here =
       is_first ? reads_->MayAnswer(key, now) : state.GroupOf(key.partition).leading.load();
-  if (!is_here && !state.PrimaryElsewhere(key.partition)) return nullptr;
-  const uint16_t place = is_here ? ClusterMap::kNobody : state.PrimaryOf(key.partition);
+  if (!is_here && !state.map().PrimaryElsewhere(key.partition)) return nullptr;
+  const uint16_t place = is_here ? ClusterMap::kNobody : state.map().PrimaryOf(key.partition);
   if (const auto part = std::ranges::find(parts_, place, &Part::place); part != parts_.end())
     return &*part;
   // A node that is asked anyway may have a copy. But a key that is not current at this node's is not there either.
   if (!is_here && is_first && reads_->MayAskCopies(now) && !reads_->IsLeased(key.partition, now)) {
-    for (const uint16_t replica : state.cluster_map.replicas[key.partition.value()]) {
+    for (const uint16_t replica : state.map().replicas[key.partition.value()]) {
       const auto part = std::ranges::find(parts_, replica, &Part::place);
-      if (part == parts_.end() || state.cluster_map.nodes[replica].distance_us > 0 ||
-          state.cluster_map.nodes[place].distance_us > 0)
+      if (part == parts_.end() || state.map().nodes[replica].distance_us > 0 ||
+          state.map().nodes[place].distance_us > 0)
         continue;
       part->asks_copies = true;
       return &*part;
@@ -110,13 +110,13 @@ bool OneRoundRead::BeginRound(MonoUs now) {
   part_of_key_.reserve(key_count());
   for (size_t i = 0; i < key_count(); ++i) {
     const std::string& key = KeyAt(i);
-    Part* const part = PartFor(state.parts.shard->keyspace().Ref(key), now);
+    Part* const part = PartFor(state.keyspace().Ref(key), now);
     if (part == nullptr || !state.available.IsPlainlyStrong(blank_.db, key)) return false;
     AddKeyTo(part, i);
     part_of_key_.push_back(static_cast<uint16_t>(part - parts_.data()));
   }
   began_at_ = now;
-  due_ = now + kReadRoundUs + 2 * state.cluster_map.distance_us +
+  due_ = now + kReadRoundUs + 2 * state.map().distance_us +
          kReadRoundUsPerKey * static_cast<int64_t>(key_count());
   awaited_count_ = parts_.size();
   hit_count_ = 0;
@@ -126,11 +126,10 @@ bool OneRoundRead::BeginRound(MonoUs now) {
     CallMessage read{.kind = CallMessage::Kind::kRead, .id = id_, .serial = first_serial_ + i};
     read.steps = std::move(part.steps);
     read.steps[0].number = part.asks_copies ? 1 : 0;
-    const ShardAddress to = part.place == ClusterMap::kNobody
-                                ? ShardAddress{NodeId(state.cluster_map.own_id),
-                                               static_cast<uint32_t>(state.parts.shard->index())}
-                                : ShardAddress{NodeId(state.cluster_map.nodes[part.place].id),
-                                               part.first_partition.value()};
+    const ShardAddress to =
+        part.place == ClusterMap::kNobody
+            ? ShardAddress{NodeId(state.map().own_id), static_cast<uint32_t>(state.index())}
+            : ShardAddress{NodeId(state.map().nodes[part.place].id), part.first_partition.value()};
     link_->Send(to, std::move(read));
   }
   return true;
@@ -167,7 +166,7 @@ OneRoundRead::Progress OneRoundRead::Advance(MonoUs now) {
   if (std::exchange(needs_round_, false))
     return BeginRound(now) ? Progress::kWaits : Progress::kFailed;
   if (!(queue_.empty() ? Merge() : MergeQueue())) return Progress::kFailed;
-  KeyspaceStats& stats = link_->state().parts.shard->keyspace().stats();
+  KeyspaceStats& stats = link_->state().keyspace().stats();
   stats.hits += hit_count_;
   stats.misses += part_of_key_.size() - hit_count_;
   return Progress::kDone;

@@ -36,7 +36,7 @@ CopyApplier::~CopyApplier() {
 }
 
 void CopyApplier::Install(PartitionId partition, LoadedPartition* loaded) {
-  Keyspace& copies = state_->copy_shard->keyspace();
+  Keyspace& copies = state_->copies();
   LocalGroup& group = state_->GroupOf(partition);
   TORC_CHECK(!group.leading, "only copies are replaced");
   // Uncommitted units are dropped together with the data they changed.
@@ -45,7 +45,7 @@ void CopyApplier::Install(PartitionId partition, LoadedPartition* loaded) {
   group.ForgetHandedInterests();
   copies.partitions().DropPartition(copies.partitions().TakePartition(partition));
   if (loaded != nullptr) copies.partitions().PutPartition(partition, loaded->Take());
-  state_->parts.shared_state->copy_faults.Remove(partition, CopyFaults::kAll);
+  state_->shared().copy_faults.Remove(partition, CopyFaults::kAll);
   state_->saver.GiveUp(partition);
   InvalidateCopy(partition);
 }
@@ -109,20 +109,19 @@ void CopyApplier::Apply(PartitionId partition, SharedBytes payload) {
 
 // A start leaves the comparisons in its log alone: they are long over.
 void CopyApplier::Compare(PartitionId partition, const ComparedRange& range) {
-  if (!state_->cluster_map.founded || range.seed_tag != SeedTagOf(state_->copies())) return;
+  if (!state_->map().founded || range.seed_tag != SeedTagOf(state_->copies())) return;
   Replay();
   const std::optional<RangeDigest> own = DigestOfRange(state_->copies(), partition, range);
   if (!own) return;
-  state_->parts.shared_state->keys_compared += own->key_count;
-  state_->outgoing.push_back(
-      {ToConsensus::Kind::kDigest, partition, Term(own->digest), range.number});
+  state_->shared().keys_compared += own->key_count;
+  state_->post.Send({ToConsensus::Kind::kDigest, partition, Term(own->digest), range.number});
 }
 
 void CopyApplier::NoteFailed(PartitionId partition, std::string_view error) {
   const CopyFaults::Bit fault = std::exchange(replay_session_.met_unreadable_key, false)
                                     ? CopyFaults::kMissedWrite
                                     : CopyFaults::kDiverged;
-  if (!state_->parts.shared_state->copy_faults.Add(partition, fault)) return;
+  if (!state_->shared().copy_faults.Add(partition, fault)) return;
   Log(LogLevel::kWarning,
       "Cluster: a write of partition %u cannot be applied to this node's copy, which is out of "
       "service until it is rebuilt: %s",
@@ -219,7 +218,7 @@ void CopyApplier::Run(DbIndex db, Batch* batched) {
 }
 
 void CopyApplier::FlushCopies(PartitionId partition, DbIndex db, bool all) {
-  Keyspace& copies = state_->copy_shard->keyspace();
+  Keyspace& copies = state_->copies();
   PartitionData data = copies.partitions().TakePartition(partition);
   PartitionData kept;
   const auto stays = [&](const auto& part) {
@@ -235,11 +234,10 @@ void CopyApplier::FlushCopies(PartitionId partition, DbIndex db, bool all) {
 }
 
 void CopyApplier::InvalidateCopy(PartitionId partition) {
-  if (state_->parts.shard->services().process->tracking->client_count() == 0) return;
+  if (state_->services().process->tracking->client_count() == 0) return;
   state_->parts.run_alone([this, partition] {
-    state_->parts.shard->services().process->tracking->InvalidateIf([&](std::string_view key) {
-      return state_->parts.shard->keyspace().Ref(key).partition == partition;
-    });
+    state_->services().process->tracking->InvalidateIf(
+        [&](std::string_view key) { return state_->keyspace().Ref(key).partition == partition; });
   });
 }
 

@@ -9,7 +9,7 @@ namespace torc::cluster {
 bool CopyFetches::HasFetched(Session& session, const Command& command, Argv argv) {
   constexpr std::string_view kOfOnePart[] = {"hget",      "hmget",      "hexists", "hstrlen",
                                              "sismember", "smismember", "zscore",  "zmscore"};
-  ClusterSession& client = state_.parts.shard->services().cluster->SessionOf(session);
+  ClusterSession& client = state_.services().cluster->SessionOf(session);
   if (client.fetch == 0 || client.fetch_command != session.commands) {
     client.fetch = ++last_number_;
     client.fetch_command = session.commands;
@@ -30,8 +30,8 @@ void CopyFetches::Ask(std::string scope, Asked asked) {
   ShardState& owner =
       state_.Of(state_.PartitionOfSlot(available::ItemTable::SlotOf(scope).value()));
   if (&owner != &state_) {
-    return state_.parts.shard->services().router->Notify(
-        owner.parts.shard->index(),
+    return state_.services().router->Notify(
+        owner.index(),
         [&owner, scope = std::move(scope), asked] { owner.available.fetches_.Ask(scope, asked); });
   }
   available::Coordinator& coordinator = state_.available.vnode().coordinator();
@@ -45,10 +45,8 @@ void CopyFetches::Release() {
   const uint64_t fetched = state_.available.vnode().coordinator().fetched();
   for (; !asked_.empty() && asked_.front().batch <= fetched; asked_.pop_front()) {
     const Asked asked = asked_.front();
-    const auto tell = [asked] { asked.home->available.fetches_.NoteAnswered(asked.number); };
-    asked.home == &state_
-        ? tell()
-        : state_.parts.shard->services().router->Notify(asked.home->parts.shard->index(), tell);
+    state_.RunAt(asked.home->index(),
+                 [asked] { asked.home->available.fetches_.NoteAnswered(asked.number); });
   }
 }
 

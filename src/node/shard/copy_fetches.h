@@ -12,7 +12,7 @@
 
 namespace torc::cluster {
 
-struct ShardState;
+class ShardState;
 
 class CopyFetches {
  public:

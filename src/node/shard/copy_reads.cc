@@ -16,7 +16,7 @@ void CopyReads::Ask(const Read& read, int64_t needed_us) {
   if (read.current_us >= copy.unanswered_since_us) copy.unanswered_since_us = read.now_us;
   if (copy.asked_us >= std::max(needed_us, read.now_us - patience_us_)) return;
   copy.asked_us = read.now_us;
-  out_->push_back({.kind = ToConsensus::Kind::kCheckCopy, .partition = read.partition});
+  post_->Send({.kind = ToConsensus::Kind::kCheckCopy, .partition = read.partition});
 }
 
 CopyReads::Verdict CopyReads::Judge(Session& session, const Read& read) {

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "command/session/session.h"
-#include "node/shared/shard_link.h"
+#include "node/shared/replica_post.h"
 
 namespace torc::cluster {
 
@@ -33,9 +33,9 @@ class CopyReads {
   };
 
   // `sees_all`: each client sends all its commands over one connection (cluster-forward). Messages
-  // go to `out`, which must outlive the object.
-  CopyReads(size_t partition_count, bool sees_all, std::vector<ToConsensus>* out)
-      : sees_all_(sees_all), out_(out), copies_(partition_count) {}
+  // go to `post`, which must outlive the object.
+  CopyReads(size_t partition_count, bool sees_all, ReplicaPost* post)
+      : sees_all_(sees_all), post_(post), copies_(partition_count) {}
 
   // The time as of which this shard's copy of the partition is current. Thread-safe.
   int64_t current_us(PartitionId partition) const { return copies_[partition.value()].current_us; }
@@ -65,7 +65,7 @@ class CopyReads {
   void Ask(const Read& read, int64_t needed_us);
 
   bool sees_all_;
-  std::vector<ToConsensus>* out_;
+  ReplicaPost* post_;
   std::vector<Copy> copies_;  // by partition
   std::optional<int64_t> retry_at_us_;
   int64_t patience_us_ = kPatienceUs;

@@ -30,25 +30,25 @@ void LoadMeter::Sample() {
   runs_left_ = rng_.Between(2, 2 * stride_ - 2);
   ++sample_count_;
   const bool is_bound = std::exchange(is_bound_, false);
-  const std::vector<PartitionId>& touched = state_->touched.list();
+  const std::vector<PartitionId>& touched = state_->replies.touched().list();
   if (touched.empty()) return;
   const int64_t took_us = CpuUs() - sample_began_us_;
   if (took_us <= 0 || took_us > kSampleUsMax) return;
   const auto each_ns = static_cast<uint64_t>(took_us * 1000 * stride_) / touched.size();
   for (const PartitionId partition : touched) {
-    SharedLoad::Partition& load = state_->parts.shared_state->load.partitions[partition.value()];
+    SharedLoad::Partition& load = state_->shared().load.partitions[partition.value()];
     (is_bound ? load.bound_ns : load.sampled_ns).fetch_add(each_ns, std::memory_order_relaxed);
   }
 }
 
 void LoadMeter::Publish(MonoUs now) {
   publish_at_ = now + kPublishCpuUs;
-  SharedLoad& shared = state_->parts.shared_state->load;
+  SharedLoad& shared = state_->shared().load;
   const int64_t cpu_us = CpuUs();
   const int64_t before_us = std::exchange(published_cpu_us_, std::max<int64_t>(cpu_us, 0));
   if (before_us >= 0) shared.cpu_us += published_cpu_us_ - before_us;
   // CONFIG RESETSTAT makes the counter smaller.
-  const uint64_t evictions = state_->parts.shard->keyspace().stats().evicted_keys;
+  const uint64_t evictions = state_->keyspace().stats().evicted_keys;
   const uint64_t costly =
       std::min(evictions - std::min(evictions, published_evictions_), costly_evictions_left_);
   shared.costly_evictions += costly;
@@ -62,9 +62,9 @@ void LoadMeter::Publish(MonoUs now) {
 }
 
 uint64_t LoadMeter::AvoidableMisses() {
-  Keyspace& keyspace = state_->parts.shard->keyspace();
+  Keyspace& keyspace = state_->keyspace();
   RecentReads& reads = keyspace.pools().workload().reads();
-  const size_t node_count = state_->cluster_map.nodes.size();
+  const size_t node_count = state_->map().nodes.size();
   if (std::exchange(node_count_, node_count) != node_count) reads.RestartCurves();
   const uint64_t read_count = keyspace.stats().hits + keyspace.stats().misses;
   const uint64_t last_reads =
@@ -82,17 +82,17 @@ uint64_t LoadMeter::AvoidableMisses() {
 }
 
 void LoadMeter::Weigh() {
-  const Keyspace& served = state_->parts.shard->keyspace();
+  const Keyspace& served = state_->keyspace();
   const Keyspace& copies = state_->copies();
   const size_t all = served.usage().data_bytes() + copies.usage().data_bytes();
   // A swap of equally large partitions shows only in the cluster map.
-  const uint64_t map_count = state_->cluster_map_count;
+  const uint64_t map_count = state_->groups.map_count();
   if (all == weighed_bytes_ && map_count == weighed_map_count_) return;
   weighed_bytes_ = all;
   weighed_map_count_ = map_count;
   const std::vector<DbIndex> served_dbs = served.NonEmptyDatabases();
   const std::vector<DbIndex> copied_dbs = copies.NonEmptyDatabases();
-  auto& partitions = state_->parts.shared_state->load.partitions;
+  auto& partitions = state_->shared().load.partitions;
   for (size_t i = 0; i < partitions.size(); ++i) {
     const PartitionId partition(static_cast<uint16_t>(i));
     if (&state_->Of(partition) != state_) continue;

@@ -21,7 +21,7 @@ class LoadMeter {
   // `state` must outlive it.
   explicit LoadMeter(const ShardState* state) : state_(state) {}
 
-  // Call it before ShardState::touched is cleared.
+  // Call it before the touched partitions are cleared.
   void EndRun() {
     if (--runs_left_ <= 1) [[unlikely]]
       Sample();

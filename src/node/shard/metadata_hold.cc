@@ -25,8 +25,7 @@ MetadataHold::Answer MetadataHold::Want(MonoUs now) {
 }
 
 void MetadataHold::Ask() {
-  if (!std::exchange(has_asked_, true))
-    outgoing_->push_back({.kind = ToConsensus::Kind::kLockText});
+  if (!std::exchange(has_asked_, true)) post_->Send({.kind = ToConsensus::Kind::kLockText});
 }
 
 void MetadataHold::Grant(uint64_t ticket, MonoUs now) {
@@ -40,7 +39,7 @@ void MetadataHold::Grant(uint64_t ticket, MonoUs now) {
 void MetadataHold::Look(MonoUs now) {
   if (now < due()) return;
   ticket_ = 0;
-  outgoing_->push_back({.kind = ToConsensus::Kind::kUnlockText});
+  post_->Send({.kind = ToConsensus::Kind::kUnlockText});
   if (wanted_since_.has_value()) Ask();
 }
 

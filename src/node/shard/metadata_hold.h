@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "node/shared/shard_link.h"
+#include "node/shared/replica_post.h"
 
 namespace torc::cluster {
 
@@ -21,8 +21,8 @@ class MetadataHold {
  public:
   static constexpr int64_t kPatienceUs = 10'000'000;
 
-  // `outgoing` must outlive it.
-  explicit MetadataHold(std::vector<ToConsensus>* outgoing) : outgoing_(outgoing) {}
+  // `post` must outlive it.
+  explicit MetadataHold(ReplicaPost* post) : post_(post) {}
 
   // kHeld lasts until the next Look, or from Pin to Unpin.
   enum class Answer : uint8_t { kHeld, kLater, kUnavailable };
@@ -40,7 +40,7 @@ class MetadataHold {
  private:
   void Ask();
 
-  std::vector<ToConsensus>* outgoing_;
+  ReplicaPost* post_;
   uint64_t ticket_ = 0;
   bool has_asked_ = false;
   size_t pin_count_ = 0;

@@ -20,9 +20,8 @@ class Peers {
   void Join(std::vector<Part*> parts) { parts_ = std::move(parts); }
 
   // That of the shard which has the partition.
-  Part& Of(PartitionId partition) const {
-    return *parts_[state_->Of(partition).parts.shard->index()];
-  }
+  Part& Of(PartitionId partition) const { return *parts_[state_->Of(partition).index()]; }
+  Part& operator[](size_t shard) const { return *parts_[shard]; }
   Part& first() const { return *parts_.front(); }
   auto begin() const { return parts_.begin(); }
   auto end() const { return parts_.end(); }

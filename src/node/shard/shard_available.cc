@@ -42,7 +42,7 @@ std::optional<DbIndex> FlushedBy(const Command& command, DbIndex db) {
 // Without the directive it leaves them alone, as in earlier releases.
 bool SwapsAvailableKeys(const ShardState& state, const Command& command, Argv argv) {
   if (!command.Is(Fanout::kSwapDatabases) || !state.parts.live->available_removable) return false;
-  return std::ranges::any_of(state.cluster_map.policy->rules, [&](const AvailableRule& rule) {
+  return std::ranges::any_of(state.map().policy->rules, [&](const AvailableRule& rule) {
     return (ParseUint64(argv[1]) == rule.db.value()) != (ParseUint64(argv[2]) == rule.db.value());
   });
 }
@@ -70,7 +70,7 @@ std::optional<KeyMode> ModeOfCall(const RuleTable& rules, DbIndex db, const Comm
 bool MayAskOwners(const ShardState& state, const Session& session) {
   return (session.standalone || (state.parts.crosses_slots && session.tracking == nullptr)) &&
          session.transaction == nullptr && session.forward_round == 0 && !session.visiting &&
-         !state.cluster_map.primaries.empty() && state.cluster_map.Has(kFeatureVnodes);
+         !state.map().primaries.empty() && state.map().Has(kFeatureVnodes);
 }
 
 // A read would show what is not written down, and so wait for the disk. A node whose disk fails leads
@@ -133,7 +133,7 @@ bool ShardAvailable::IsIdempotent(const Command& command, Argv argv) const {
                         session.reads.copies == ReadCopies::kConfigured &&
                         !session.takes_attributes && !node.is_broken() &&
                         !state_.parts.options->notifications.any() && !values.copier().is_busy() &&
-                        !values.MayHaveDue(session.db, key.partition, state_.parts.shard->now()) &&
+                        !values.MayHaveDue(session.db, key.partition, state_.shard().now()) &&
                         !cluster_map_.policy->next && !session.forwards;
   if (!is_plain) return nullptr;
   is_used_ = true;
@@ -149,7 +149,6 @@ Route ShardAvailable::Judge(Session& session, const Command& command, Argv argv,
   if (!mode) return JudgeAcrossSlots(session, command, argv, true);
   // A visitor's shard has taken the key for a strong one.
   if (mode == KeyMode::kChanging || session.visiting) return Route::Refused(kModeChanges);
-  state_.running.slot = kNoSlot;
   if (session.transaction != nullptr) return Route::Refused(kAvailableInTransaction);
   const AvailableSpec* const how = state_.parts.available->FormOf(command).how;
   if (how == nullptr)
@@ -159,10 +158,10 @@ Route ShardAvailable::Judge(Session& session, const Command& command, Argv argv,
   if (cluster_map_.primaries.empty()) return Route::RefusedForNow(errors::kClusterDown);
   if (!cluster_map_.Has(kFeatureVnodes) && IncrementsReal(*how, argv))
     return Refuse(command, " works on available keys once all nodes run this release");
-  Route route = SlotOfCall(command, argv, hint, &state_.running.slot)
+  Route route = SlotOfCall(command, argv, hint, &session.slot)
                     ? JudgeAvailable(session, command, argv)
                     : JudgeAcrossSlots(session, command, argv, false);
-  if (route.kind == Route::Kind::kAvailable) route = JudgeAtShard(session.db, command, argv);
+  if (route.kind == Route::Kind::kAvailable) route = JudgeAtShard(session, command, argv);
   if (route.kind == Route::Kind::kRefused || route.kind == Route::Kind::kRedirect) {
     if (session.cluster != nullptr) session.cluster->fetch = 0;
   }
@@ -170,10 +169,9 @@ Route ShardAvailable::Judge(Session& session, const Command& command, Argv argv,
 }
 
 // The policy may have changed while it was on its way.
-Route ShardAvailable::JudgeVisitor(const Session& session, const Command& command, Argv argv,
+Route ShardAvailable::JudgeVisitor(Session& session, const Command& command, Argv argv,
                                    const KeyRef& hint) {
-  state_.running.slot = kNoSlot;
-  SlotOfCall(command, argv, hint, &state_.running.slot);
+  SlotOfCall(command, argv, hint, &session.slot);
   vnode().FollowOrders();
   if (ModeOfCall(vnode_->values().keyspace().pools().rules(), session.db, command, argv, hint) !=
       KeyMode::kAvailable)
@@ -215,7 +213,7 @@ Route ShardAvailable::Refuse(const Command& command, std::string_view why) {
 }
 
 Route ShardAvailable::JudgeAvailable(Session& session, const Command& command, Argv argv) {
-  const int slot = state_.running.slot;
+  const int slot = session.slot;
   if (state_.parts.available->is_broken()) return SendToPrimary(cluster_map_, slot);
   const bool reads_several = ReadsSeveral(session, command);
   // The node that a command is forwarded to would not know how many copies are wanted.
@@ -243,7 +241,7 @@ Route ShardAvailable::JudgeAcrossSlots(Session& session, const Command& command,
     return reads_several ? Route::Refused(kMixed) : Route{.kind = Route::Kind::kCoordinated};
   if (reads_several && !fetches_.HasFetched(session, command, argv))
     return Route::Parked(WaitCause::kCopies);
-  const ShardState& first = state_.Of(state_.PartitionOfSlot(state_.running.slot));
+  const ShardState& first = state_.Of(state_.PartitionOfSlot(session.slot));
   const auto is_elsewhere = [&](const CallKey& key) {
     const int slot = KeySlot(key.text).value();
     return &state_.Of(state_.PartitionOfSlot(slot)) != &first ||
@@ -256,7 +254,7 @@ Route ShardAvailable::JudgeAcrossSlots(Session& session, const Command& command,
 
 // The dispatcher leaves that to the shard of the key's partition, and counts on others to make room.
 Route ShardAvailable::JudgeMemory(const Command& command) {
-  Eviction& eviction = state_.parts.shard->eviction();
+  Eviction& eviction = state_.shard().eviction();
   if (!eviction.limited() || !command.Has(kDenyOom)) return {.kind = Route::Kind::kAvailable};
   const Eviction::Outcome outcome = eviction.MakeRoom(0);
   const size_t limit = eviction.budget().limit_bytes();
@@ -265,9 +263,9 @@ Route ShardAvailable::JudgeMemory(const Command& command) {
       (outcome == Eviction::Outcome::kLater && eviction.budget().used_bytes() > limit + limit / 32);
   if (is_full) return Route::Refused(errors::kOom);
   // The window is also full while strong writes lack a majority, for which these do not wait.
-  const bool is_held = state_.parts.shared_state->window.bytes_max == 0;
+  const bool is_held = state_.shared().window.bytes_max == 0;
   if (!is_held) return {.kind = Route::Kind::kAvailable};
-  state_.copy_reads.RetryAt(state_.parts.now().value() + kHeldRetryUs);
+  state_.copy_reads.RetryAt(state_.now().value() + kHeldRetryUs);
   return Route::Parked(WaitCause::kMemory);
 }
 
@@ -282,15 +280,15 @@ ColdReads::Need ShardAvailable::NeedOf(DbIndex db, const Command& command, Argv 
                                    : vnode_->tier()->NeedOf(db, command, argv);
 }
 
-Route ShardAvailable::JudgeAtShard(DbIndex db, const Command& command, Argv argv) {
-  const PartitionId partition = state_.PartitionOfSlot(state_.running.slot);
+Route ShardAvailable::JudgeAtShard(const Session& session, const Command& command, Argv argv) {
+  const PartitionId partition = state_.PartitionOfSlot(session.slot);
   ShardAvailable& owner = state_.Of(partition).available;
   if (owner.moving_ == partition.value()) return Route::Parked(WaitCause::kAvailable);
   const ColdReads::Need need =
-      state_.Holds(partition) ? owner.NeedOf(db, command, argv) : ColdReads::Need::kNone;
+      state_.Holds(partition) ? owner.NeedOf(session.db, command, argv) : ColdReads::Need::kNone;
   if (need == ColdReads::Need::kWait) return Route::Parked(WaitCause::kAvailable);
   if (need == ColdReads::Need::kUnreadable) return Route::Refused(kUnreadableKeyError);
-  const KeyspaceTier* const tier = state_.parts.shard->keyspace().tier();
+  const KeyspaceTier* const tier = state_.keyspace().tier();
   if (tier == nullptr) return {.kind = Route::Kind::kAvailable};
   // Only strong keys may be evicted, and that has not been enough.
   const bool is_full = command.Has(kDenyOom) &&
@@ -315,7 +313,7 @@ std::optional<uint16_t> ShardAvailable::OwnerElsewhere(int slot) const {
 // --- Running it
 
 void ShardAvailable::Run(CommandContext& context) {
-  const PartitionId partition = state_.PartitionOfSlot(state_.running.slot);
+  const PartitionId partition = state_.PartitionOfSlot(context.session.slot);
   TORC_CHECK(state_.Holds(partition), "a command runs with the shard of its keys");
   ShardAvailable& owner = state_.Of(partition).available;
   AvailableValues& values = owner.vnode().values();
@@ -349,20 +347,20 @@ std::string ShardAvailable::Serve(const Step& step) {
   if (const Route route = JudgeMemory(*command); route.kind == Route::Kind::kRefused)
     return EncodedError(route.error);
   const std::vector<CallKey> keys = KeysOfCall(*command, step.db, argv);
-  state_.running.slot = KeySlot(keys[0].text).value();
-  const auto is_apart = [this](const CallKey& key) {
-    return state_.PartitionOfSlot(KeySlot(key.text).value()) !=
-           state_.PartitionOfSlot(state_.running.slot);
+  const int slot = KeySlot(keys[0].text).value();
+  const auto is_apart = [&](const CallKey& key) {
+    return state_.PartitionOfSlot(KeySlot(key.text).value()) != state_.PartitionOfSlot(slot);
   };
   if (std::ranges::any_of(keys, is_apart)) return EncodedError(errors::kCrossSlot);
   // It stands in for the client, whose rights were checked where it is connected.
   Session proxy;
   proxy.id = ClientId(step.client);
   proxy.db = step.db;
+  proxy.slot = slot;
   proxy.protocol = step.protocol;
   proxy.no_touch = step.no_touch;
   proxy.write_copies = copies;
-  Shard& shard = *state_.parts.shard;
+  Shard& shard = state_.shard();
   RunHandler(shard.services(), proxy, *state_.parts.available->FormOf(*command).form, argv,
              shard.now());
   return std::string(proxy.replies.bytes().view());

@@ -21,7 +21,7 @@
 
 namespace torc::cluster {
 
-struct ShardState;
+class ShardState;
 
 inline constexpr std::string_view kAvailableInTransaction =
     "ERR transactions do not work on available keys, which nodes change without agreement "
@@ -54,13 +54,13 @@ class ShardAvailable final : public OtherKeys {
   }
   // As ClusterInterface::AdmitsRead, for all other keys.
   const Services* AdmitsRead(const Session& session, const Command& command, const KeyRef& key);
-  // As ClusterInterface::RouteOf; local if the call's keys are strong. Else it sets ShardState::slot.
+  // As ClusterInterface::RouteOf; local if the call's keys are strong. Else it sets Session::slot.
   Route Judge(Session& session, const Command& command, Argv argv, const KeyRef& hint);
   // These two are for a form that another shard has sent.
   bool MustWait(DbIndex db, const Command& command, Argv argv) {
     return NeedOf(db, command, argv) == ColdReads::Need::kWait;
   }
-  Route JudgeVisitor(const Session& session, const Command& command, Argv argv, const KeyRef& hint);
+  Route JudgeVisitor(Session& session, const Command& command, Argv argv, const KeyRef& hint);
   bool reads_disk() const {
     return vnode_ != nullptr && vnode_->tier() != nullptr && vnode_->tier()->is_reading();
   }
@@ -153,7 +153,7 @@ class ShardAvailable final : public OtherKeys {
   Route JudgeAcrossSlots(Session& session, const Command& command, Argv argv, bool is_mixed);
   // Of a call that runs on this node, if it may.
   Route JudgeMemory(const Command& command);
-  Route JudgeAtShard(DbIndex db, const Command& command, Argv argv);
+  Route JudgeAtShard(const Session& session, const Command& command, Argv argv);
   ColdReads::Need NeedOf(DbIndex db, const Command& command, Argv argv);
   Route Refuse(const Command& command, std::string_view why);
   // Logs it once if they may not.

@@ -16,21 +16,20 @@ void ShardAvailable::Visit(DbIndex db, std::optional<PartitionId> partition,
   if (!in_use() || std::ranges::count(cluster_map_.policy->rules, db, &AvailableRule::db) == 0)
     return;
   const auto look = [&](PartitionId each) {
-    TORC_DCHECK(state_.parts.shard->exclusive() || state_.Holds(each),
+    TORC_DCHECK(state_.shard().exclusive() || state_.Holds(each),
                 "available keys are read with their shard");
     const Keyspace& values = state_.Of(each).available.vnode().values().keyspace();
     if (values.KeyCount(db) > 0) visit(values, each);
   };
   if (partition.has_value()) return look(*partition);
-  for (size_t i = 0; i < state_.groups.size(); ++i) {
-    const PartitionId each(static_cast<uint16_t>(i));
+  for (const PartitionId each : PartitionSet::All(state_.groups.size())) {
     if (state_.GroupOf(each).leading) look(each);
   }
 }
 
 void ShardAvailable::VisitAll(const std::function<void(const Keyspace&)>& visit) const {
   if (!in_use()) return;
-  for (ShardState* shard : state_.shards) visit(shard->available.vnode().values().keyspace());
+  for (ShardState* shard : state_.shards()) visit(shard->available.vnode().values().keyspace());
 }
 
 int ShardAvailable::List(DbIndex db, int slot, size_t count_goal, std::vector<std::string>* keys) {
@@ -39,7 +38,7 @@ int ShardAvailable::List(DbIndex db, int slot, size_t count_goal, std::vector<st
     const Slot at(static_cast<uint16_t>(slot));
     Vnode& holder = state_.Of(state_.PartitionOfSlot(slot)).available.vnode();
     items += holder.coordinator().table().CountOf(at);
-    holder.values().SetNow({holder.values().now().mono, state_.parts.shard->now()});
+    holder.values().SetNow({holder.values().now().mono, state_.shard().now()});
     for (auto& [of, key] : holder.KeysIn(at)) {
       if (of == db.value() && holder.values().Has({key, of})) keys->push_back(std::move(key));
     }
@@ -91,7 +90,7 @@ int ShardAvailable::Flush(std::optional<DbIndex> db,
       if (!db || of == db->value()) holder.values().Remove({key, of});
     }
   }
-  for (ShardState* shard : state_.shards)
+  for (ShardState* shard : state_.shards())
     Await({&shard->available, CopiesFor(copies, state_),
            shard->available.vnode().values().copier().begun_count()});
   return slot;
@@ -107,9 +106,8 @@ size_t ShardAvailable::EvictableBytesOf(PartitionId partition) const {
 int64_t ShardAvailable::Recount() {
   if (vnode_ == nullptr) return 0;
   evictable_.clear();
-  for (size_t i = 0; i < state_.groups.size(); ++i) {
-    const PartitionId partition(static_cast<uint16_t>(i));
-    if (state_.groups[i].leading && EvictableBytesOf(partition) > 0)
+  for (const PartitionId partition : PartitionSet::All(state_.groups.size())) {
+    if (state_.groups[partition].leading && EvictableBytesOf(partition) > 0)
       evictable_.push_back(partition);
   }
   const size_t before = bytes();
@@ -129,12 +127,11 @@ bool ShardAvailable::Evict(uint64_t score_min) {
 
 bool HasKeyListeners(const ShardState& state) {
   return state.parts.options->notifications.any() ||
-         state.parts.shard->services().process->tracking->client_count() > 0 ||
-         state.parts.shared_state->has_key_listeners;
+         state.services().process->tracking->client_count() > 0 || state.shared().has_key_listeners;
 }
 
 void ShardAvailable::Emit(KeyEvents events, ClientId client) {
-  EffectFeed& feed = state_.parts.shard->feed();
+  EffectFeed& feed = state_.shard().feed();
   if (events.empty()) return;
   ChangeRecord record;
   record.events = std::move(events);
@@ -150,7 +147,7 @@ void ShardAvailable::TellEvents(AvailableValues& values) {
   KeyEvents events = values.TakeEvents();
   for (ChangeRecord::Event& event : events) {
     // A key expires on each of its owners.
-    if (state_.PrimaryElsewhere(state_.parts.shard->keyspace().Ref(event.key).partition))
+    if (state_.map().PrimaryElsewhere(state_.keyspace().Ref(event.key).partition))
       event.event_class = EventClass::kUnannounced;
   }
   Emit(std::move(events), {});

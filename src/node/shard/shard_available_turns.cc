@@ -5,8 +5,8 @@
 namespace torc::cluster {
 
 Vnode& ShardAvailable::MakeVnode() {
-  Shard& shard = *state_.parts.shard;
-  vnode_ = &state_.parts.available->VnodeOf(shard.index(), {state_.parts.now(), shard.now()});
+  Shard& shard = state_.shard();
+  vnode_ = &state_.parts.available->VnodeOf(shard.index(), {state_.now(), shard.now()});
   vnode_->FollowOrders();
   vnode_->values().keyspace().pools().workload().ReportTo(&shard.keyspace().pools().workload(),
                                                           Workload::Reads::kByPrefix);
@@ -18,7 +18,7 @@ void ShardAvailable::NoteClusterMap() {
   if (!in_use()) return;
   const AvailablePolicy& policy = *cluster_map_.policy;
   vnode().FollowOrders();
-  pools_ = &state_.parts.shard->keyspace().pools();
+  pools_ = &state_.keyspace().pools();
   if (std::exchange(followed_, cluster_map_.policy) != cluster_map_.policy)
     pools_->SetPolicyRows(policy.Rows());
   may_begin_.fill(policy.next.has_value());
@@ -50,12 +50,12 @@ bool ShardAvailable::WorkOn() {
   AvailableValues& values = vnode_->values();
   values.set_wants_events(HasKeyListeners(state_));
   values.changes().set_on(state_.parts.live->changes_memory_bytes > 0);
-  const bool has_news = vnode_->Work({state_.parts.now(), state_.parts.shard->now()});
+  const bool has_news = vnode_->Work({state_.now(), state_.shard().now()});
   resumes_ |= has_news;
   constexpr size_t kCountedPerTurn = 1024;
   values.keyspace().pools().Work(kCountedPerTurn);
   TellEvents(values);
-  vnode_->MoveStats(&state_.parts.shard->keyspace());
+  vnode_->MoveStats(&state_.keyspace());
   Release();
   fetches_.Release();
   return has_news;
@@ -73,7 +73,7 @@ void ShardAvailable::Await(Awaited awaited) {
 size_t ShardAvailable::CountAwaited() {
   for (Awaited& awaited : awaited_) {
     Vnode& at = *awaited.at->vnode_;
-    at.MoveStats(&state_.parts.shard->keyspace());
+    at.MoveStats(&state_.keyspace());
     if (awaited.job <= at.values().copier().ended_count()) awaited.job = 0;
     awaited.batch = at.coordinator().batch();
   }
@@ -103,7 +103,7 @@ void ShardAvailable::Release() {
   std::erase_if(waits_, [this](const auto& held) {
     const bool is_met =
         held.first.job == 0 && held.first.batch <= kept_[static_cast<size_t>(held.first.copies)];
-    if (is_met) state_.Met(held.second);
+    if (is_met) state_.replies.Met(held.second);
     return is_met;
   });
 }
@@ -117,7 +117,7 @@ bool ShardAvailable::MayGive(PartitionId partition, ShardAvailable* to) {
 
 void ShardAvailable::Give(PartitionId partition, ShardAvailable* to) {
   if (vnode_ != nullptr) return vnode_->Give(partition, to->vnode_);
-  state_.parts.available->items().Assign(partition, to->state_.parts.shard->index());
+  state_.parts.available->items().Assign(partition, to->state_.index());
 }
 
 }  // namespace torc::cluster

@@ -62,7 +62,7 @@ std::string_view ShardMetadata::RefusalOfText(std::string_view name, size_t byte
   if (bytes > MetadataRecord::kBytesMax) {
     return "ERR In a cluster a user, an index or a library of functions takes at most 1 MB";
   }
-  const SharedNodeState& node = *state_->parts.shared_state;
+  const SharedNodeState& node = state_->shared();
   if (node.text_bytes + node.pending_text_bytes + bytes > MetadataRecord::kAllBytesMax) {
     return "ERR In a cluster all users, indexes and libraries of functions take at most 4 MB";
   }
@@ -72,22 +72,22 @@ std::string_view ShardMetadata::RefusalOfText(std::string_view name, size_t byte
 void ShardMetadata::Share(ClusterText kind, std::string_view name,
                           std::optional<std::string> text) {
   // On a node that is not in a cluster yet, changes stay local.
-  if (follows_text_ || !state_->cluster_map.founded) return;
+  if (follows_text_ || !state_->map().founded) return;
   ToConsensus message{.kind = ToConsensus::Kind::kText,
                       .term = Term(state_->metadata_hold.ticket()),
-                      .number = ++state_->last_number};
+                      .number = state_->post.NextNumber()};
   message.change = std::make_unique<SharedChange>();
   message.change->name = std::string(PrefixOf(kind)) + std::string(name);
   const size_t size_bytes = message.change->name.size() + (text.has_value() ? text->size() : 0);
   message.change->text = std::move(text);
   pending_[message.number].size_bytes = size_bytes;
-  state_->parts.shared_state->pending_text_bytes += size_bytes;
+  state_->shared().pending_text_bytes += size_bytes;
   shared_.push_back(message.number);
-  state_->outgoing.push_back(std::move(message));
+  state_->post.Send(std::move(message));
 }
 
 void ShardMetadata::FollowPools(std::string_view text) {
-  const Services& services = state_->parts.shard->services();
+  const Services& services = state_->services();
   cluster_pools_ = text;
   const Status loaded = services.process->pools->Load(
       text, has_shared_pool_lines_ ? PoolRules::FileLines::kIgnore : PoolRules::FileLines::kApply);
@@ -104,7 +104,7 @@ void ShardMetadata::SharePoolLines(MonoUs now) {
   const PoolRules& pools = state_->parts.options->pools;
   if (has_shared_pool_lines_ || !pools.has_file_lines()) [[likely]]
     return;
-  const ClusterMap& map = state_->cluster_map;
+  const ClusterMap& map = state_->map();
   if (pool_lines_change_ || !map.founded || !map.Has(kFeaturePools) ||
       state_->metadata_hold.Want(now) != MetadataHold::Answer::kHeld)
     return;
@@ -119,7 +119,7 @@ void ShardMetadata::SharePoolLines(MonoUs now) {
 void ShardMetadata::FollowText(const SharedChange& change, When when) {
   if (change.name == kPoolsName) return FollowPools(change.text.value_or(""));
   if (StartsWith(change.name, SharedChange::kIndexPrefix))
-    return FollowIndex(*state_->parts.shard->services().process->indexes, change);
+    return FollowIndex(*state_->services().process->indexes, change);
   if (StartsWith(change.name, kSettingPrefix)) {
     const std::string setting = change.name.substr(kSettingPrefix.size());
     if (when != When::kAtStart || !change.text || state_->parts.config->WasGiven(setting)) return;
@@ -128,13 +128,13 @@ void ShardMetadata::FollowText(const SharedChange& change, When when) {
   }
   const std::vector<std::string_view> words = CommandFor(change);
   Session session;
-  state_->parts.shard->Welcome(session, ClientId(0));
+  state_->shard().Welcome(session, ClientId(0));
   session.internal = true;
   session.user = nullptr;
   follows_text_ = true;
-  state_->parts.shard->Execute(session, words);
+  state_->shard().Execute(session, words);
   follows_text_ = false;
-  const MonoUs now = state_->parts.now();
+  const MonoUs now = state_->now();
   if (now >= tidy_at_) {
     tidy_at_ = now + kJustUs;
     std::erase_if(followed_texts_, [now](const auto& text) { return text.second + kJustUs < now; });
@@ -147,23 +147,20 @@ void ShardMetadata::FollowText(const SharedChange& change, When when) {
         "configuration",
         change.name.c_str(), std::string(reply.substr(1, reply.find('\r') - 1)).c_str());
   }
-  state_->parts.shard->Farewell(session);
+  state_->shard().Farewell(session);
 }
 
 void ShardMetadata::GrantLock(size_t shard, uint64_t ticket) {
-  const auto grant = [holder = state_->shards[shard], ticket] {
-    holder->metadata_hold.Grant(ticket, holder->parts.now());
+  state_->RunAt(shard, [holder = state_->shards()[shard], ticket] {
+    holder->metadata_hold.Grant(ticket, holder->now());
     holder->copy_reads.NoteNews();  // parked commands are tried again
-  };
-  shard == state_->parts.shard->index()
-      ? grant()
-      : state_->parts.shard->services().router->Notify(shard, grant);
+  });
 }
 
 bool ShardMetadata::HasJustFollowed(ClusterText kind, std::string_view name) const {
   const auto& followed = peers_.first().followed_texts_;
   const auto found = followed.find(std::string(PrefixOf(kind)) + std::string(name));
-  return found != followed.end() && state_->parts.now() < found->second + kJustUs;
+  return found != followed.end() && state_->now() < found->second + kJustUs;
 }
 
 void ShardMetadata::Await(GroupWait wait) {
@@ -173,13 +170,13 @@ void ShardMetadata::Await(GroupWait wait) {
 void ShardMetadata::EndTexts(UnitNumber number, bool is_kept) {
   const auto ended = pending_.extract(number);
   if (ended.empty()) return;
-  state_->parts.shared_state->pending_text_bytes -= ended.mapped().size_bytes;
+  state_->shared().pending_text_bytes -= ended.mapped().size_bytes;
   if (number == pool_lines_change_) {
     pool_lines_change_.reset();
     has_shared_pool_lines_ = is_kept;
   }
   if (const std::optional<GroupWait> wait = ended.mapped().wait) {
-    is_kept ? state_->Met(*wait) : state_->Failed(*wait);
+    is_kept ? state_->replies.Met(*wait) : state_->replies.Failed(*wait);
   } else {
     std::erase(shared_, number);
   }

@@ -73,8 +73,8 @@ struct PartitionSaver::Save {
   bool awaits_rows = false;  // of the disk tier
 };
 
-PartitionSaver::PartitionSaver(Keyspace* served, Keyspace* copies, std::vector<ToConsensus>* out)
-    : served_(served), copies_(copies), out_(out) {}
+PartitionSaver::PartitionSaver(Keyspace* served, Keyspace* copies, ReplicaPost* post)
+    : served_(served), copies_(copies), post_(post) {}
 
 PartitionSaver::~PartitionSaver() = default;
 
@@ -133,8 +133,7 @@ void PartitionSaver::Begin(const ToShard& message, const UnitAssembly& units,
   } else {
     save.state->Add(std::move(save.head));
   }
-  out_->push_back(
-      {.kind = ToConsensus::Kind::kSaveBegan, .partition = partition, .number = number});
+  post_->Send({.kind = ToConsensus::Kind::kSaveBegan, .partition = partition, .number = number});
 }
 
 void PartitionSaver::NoteUnit(PartitionId partition, std::span<const UndoImage> images) {
@@ -255,10 +254,10 @@ void PartitionSaver::Step() {
                save.state->size_bytes >= kStretchBytes;
   if (!save.is_made && !save.waits) return;
   if (save.waits) save.state->has_more = true;
-  out_->push_back({.kind = ToConsensus::Kind::kSaved,
-                   .partition = save.partition,
-                   .number = save.number,
-                   .state = std::exchange(save.state, std::make_unique<PartitionState>())});
+  post_->Send({.kind = ToConsensus::Kind::kSaved,
+               .partition = save.partition,
+               .number = save.number,
+               .state = std::exchange(save.state, std::make_unique<PartitionState>())});
   if (save.is_made) saves_.erase(oldest);
 }
 

@@ -13,16 +13,16 @@
 #include <span>
 #include <vector>
 
-#include "node/shared/shard_link.h"
+#include "node/shared/replica_post.h"
 #include "store/keyspace.h"
 
 namespace torc::cluster {
 
 class PartitionSaver {
  public:
-  // A partition is in one of the two keyspaces, and changes only in `served`. Messages go to `out`.
+  // A partition is in one of the two keyspaces, and changes only in `served`. Messages go to `post`.
   // All must outlive the saver.
-  PartitionSaver(Keyspace* served, Keyspace* copies, std::vector<ToConsensus>* out);
+  PartitionSaver(Keyspace* served, Keyspace* copies, ReplicaPost* post);
   ~PartitionSaver();
   PartitionSaver(const PartitionSaver&) = delete;
   PartitionSaver& operator=(const PartitionSaver&) = delete;
@@ -58,7 +58,7 @@ class PartitionSaver {
 
   Keyspace* served_;
   Keyspace* copies_;
-  std::vector<ToConsensus>* out_;
+  ReplicaPost* post_;
   std::deque<std::unique_ptr<Save>> saves_;
   UnitNumber last_number_ = 0;
   // Scratch space, reused between steps.

@@ -12,14 +12,14 @@ KeyInterests::~KeyInterests() {
   for (const auto& [name, interest] : interests_) {
     for (const auto& [key, watch] : interest.watches) keyspace().watches().End(watch);
   }
-  if (!waiters_.empty()) state_->parts.shard->feed().Remove(this);
+  if (!waiters_.empty()) state_->shard().feed().Remove(this);
 }
 
 std::string KeyInterests::Run(const CallMessage& request, const Step& step) {
   if (step.args.empty() || keyspace().Ref(step.args[0]).partition != request.partition) return "0";
   const Name name{request.partition, {request.id.origin, step.number}};
   const Key key{step.db, step.args[0]};
-  const UnixMs now = state_->parts.shard->now();
+  const UnixMs now = state_->shard().now();
   if (step.op == Step::Op::kCheckWatch) {
     const auto interest = interests_.find(name);
     if (interest == interests_.end()) return "0";
@@ -30,7 +30,7 @@ std::string KeyInterests::Run(const CallMessage& request, const Step& step) {
   }
   if (step.op == Step::Op::kAwait) return Await(request, step) ? "1" : "0";
   Interest& interest = interests_[name];
-  interest.until = state_->parts.now() + kWatchLeaseUs;
+  interest.until = state_->now() + kWatchLeaseUs;
   Watch(key, &interest);
   return "1";
 }
@@ -41,10 +41,10 @@ bool KeyInterests::Exists(const Key& key) const {
 
 KeyInterests::Waiter& KeyInterests::Enqueue(const Key& key, const Waiter& waiter) {
   Interest& interest = interests_[waiter.name];
-  interest.until = state_->parts.now() + kWaitLeaseUs;
+  interest.until = state_->now() + kWaitLeaseUs;
   const auto [wait, is_new] = interest.waits.try_emplace(key);
   if (is_new) {
-    if (waiters_.empty()) state_->parts.shard->feed().Add(this);
+    if (waiters_.empty()) state_->shard().feed().Add(this);
     std::list<Waiter>& waiters = waiters_[key];
     wait->second = waiters.insert(waiters.end(), waiter);
   }
@@ -61,15 +61,14 @@ bool KeyInterests::Await(const CallMessage& request, const Step& step) {
   // Its turn outlasts this attempt, which may yet fail at the lock of another key.
   if (!Exists(key)) waiter.turn_until.reset();
   const Waiter& first = *std::ranges::find(waiters_.at(key), true, &Waiter::takes);
-  return &first == &waiter || !first.turn_until.has_value() ||
-         state_->parts.now() >= *first.turn_until;
+  return &first == &waiter || !first.turn_until.has_value() || state_->now() >= *first.turn_until;
 }
 
 std::string KeyInterests::InterestsToHand(PartitionId partition) const {
   // More would hold up the hand-over.
   constexpr size_t kHandedBytesMax = size_t{1} << 20;
   constexpr size_t kHandedOverheadBytes = 24;
-  const UnixMs now = state_->parts.shard->now();
+  const UnixMs now = state_->shard().now();
   HandedInterests handed;
   std::set<Key> awaited;
   size_t bytes = 0;
@@ -97,14 +96,14 @@ std::string KeyInterests::InterestsToHand(PartitionId partition) const {
 }
 
 void KeyInterests::Adopt(PartitionId partition, std::string_view encoded) {
-  const UnixMs now = state_->parts.shard->now();
+  const UnixMs now = state_->shard().now();
   HandedInterests handed = DecodeHandedInterests(encoded).value_or(HandedInterests());
   for (HandedWatch& each : handed.watches) {
     const Keyspace::Found found = keyspace().Peek(each.db, keyspace().Ref(each.key));
     if (static_cast<bool>(found) != each.existed || (found && found.entry->ExpiredAt(now)))
       continue;
     Interest& interest = interests_[{partition, each.id}];
-    interest.until = state_->parts.now() + kWatchLeaseUs;
+    interest.until = state_->now() + kWatchLeaseUs;
     Watch({each.db, std::move(each.key)}, &interest);
   }
   for (HandedWaiter& each : handed.waiters) {
@@ -117,12 +116,12 @@ void KeyInterests::Adopt(PartitionId partition, std::string_view encoded) {
 void KeyInterests::Watch(const Key& key, Interest* interest) {
   if (interest->watches.contains(key)) return;
   interest->watches.emplace(
-      key, keyspace().watches().Begin(key.first, key.second, state_->parts.shard->now()));
+      key, keyspace().watches().Begin(key.first, key.second, state_->shard().now()));
 }
 
 void KeyInterests::Refresh(PartitionId partition, TxnId id) {
   const auto found = interests_.find({partition, id});
-  if (found != interests_.end()) found->second.until = state_->parts.now() + kWatchLeaseUs;
+  if (found != interests_.end()) found->second.until = state_->now() + kWatchLeaseUs;
 }
 
 void KeyInterests::Wake(Waiter* waiter) {
@@ -135,14 +134,13 @@ void KeyInterests::Wake(Waiter* waiter) {
 void KeyInterests::WakeFirstTaker(std::list<Waiter>* waiters) {
   const auto first = std::ranges::find(*waiters, true, &Waiter::takes);
   if (first == waiters->end()) return;
-  if (!first->turn_until.has_value()) first->turn_until = state_->parts.now() + kWakeTurnUs;
+  if (!first->turn_until.has_value()) first->turn_until = state_->now() + kWakeTurnUs;
   Wake(&*first);
 }
 
 void KeyInterests::OnEffect(const Effect& effect) {
-  const std::optional<PartitionId> whole = state_->running.flushed_alone;
-  if (whole.has_value() && !effect.args.empty() && IsOfWholePartition(effect.args[0]))
-    WakeAll(*whole);
+  if (effect.only.has_value() && !effect.args.empty() && IsOfWholePartition(effect.args[0]))
+    WakeAll(*effect.only);
   for (const KeyEvent& event : effect.events) {
     if (event.event_class == EventClass::kKeyMiss) continue;
     const auto found = waiters_.find({event.db, std::string(event.key)});
@@ -164,7 +162,7 @@ void KeyInterests::End(const Interest& interest) {
     // What the one before has left is the next one's.
     if (Exists(key)) WakeFirstTaker(&waiters);
     if (waiters.empty()) waiters_.erase(key);
-    if (waiters_.empty()) state_->parts.shard->feed().Remove(this);
+    if (waiters_.empty()) state_->shard().feed().Remove(this);
   }
 }
 
@@ -194,7 +192,7 @@ void KeyInterests::DropAll(PartitionId partition) {
 
 void KeyInterests::DropSilent(MonoUs now) {
   std::set<NodeId> failed;
-  for (const ClusterNodeView& node : state_->cluster_map.nodes) {
+  for (const ClusterNodeView& node : state_->map().nodes) {
     if (node.failed) failed.emplace(node.id);
   }
   std::erase_if(interests_, [&](const auto& named) {

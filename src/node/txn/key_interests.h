@@ -62,7 +62,7 @@ class KeyInterests final : private EffectSink {
   void OnEffect(const Effect& effect) override;
   void OnUnitEnd(uint64_t /*unit*/) override {}
   bool follows_keys() const override { return true; }
-  Keyspace& keyspace() const { return state_->parts.shard->keyspace(); }
+  Keyspace& keyspace() const { return state_->keyspace(); }
   void Watch(const Key& key, Interest* interest);
   bool Exists(const Key& key) const;
   // One that comes again keeps its place.

@@ -29,7 +29,7 @@ FetchPart FetchPartOfSteps(const CommandRegistry& commands, const std::vector<St
 }
 
 bool GrowsFullPool(const ShardState& state, const Step& step) {
-  const Services& services = state.parts.shard->services();
+  const Services& services = state.services();
   if (!services.keyspace->pools().is_pressed() || step.args.empty()) return false;
   const std::vector<std::string_view> argv = ViewsOf(step.args);
   const Command* const command = CommandOf(*state.parts.commands, argv);
@@ -46,7 +46,7 @@ Participant::Participant(CallLink* link, Scratch* scratch)
               {.is_for_partition = true}, receive);
   // A commit may concern clients of other shards: those that are blocked on a key, or have it in a cache.
   const auto is_observed = [this](const CallMessage& /*commit*/) {
-    return AnybodyObserves(state().parts.shard->services());
+    return AnybodyObserves(state().services());
   };
   link->Serve({kDecide, kCommit}, {.is_for_partition = true, .needs_all_shards = is_observed},
               receive);
@@ -55,7 +55,7 @@ Participant::Participant(CallLink* link, Scratch* scratch)
 // A unit in the middle of a hand-over would end the term.
 bool Participant::Serves(PartitionId partition) const {
   return partition.value() < state().groups.size() && &state().Of(partition) == &state() &&
-         state().GroupOf(partition).leading && !state().paused.Has(partition);
+         state().GroupOf(partition).leading && !state().groups.paused().Has(partition);
 }
 
 // A majority at least: other partitions act on what this one says.
@@ -107,7 +107,7 @@ LockSet Participant::LockSetOf(const LockRequest& request) const {
   LockSet locks;
   locks.AddWhole(request.whole);
   for (const auto& [key, mode] : request.keys) {
-    locks.Add(state().parts.shard->keyspace().HashOf(key), mode);
+    locks.Add(state().keyspace().HashOf(key), mode);
   }
   return locks;
 }
@@ -141,8 +141,8 @@ void Participant::GrantWaiting() {
 }
 
 bool Participant::IsPaused(bool writes) const {
-  const PauseState& pause = state().parts.shard->pause();
-  return pause.ActiveAt(state().parts.shard->now()) && (writes || pause.mode == PauseMode::kAll);
+  const PauseState& pause = state().shard().pause();
+  return pause.ActiveAt(state().shard().now()) && (writes || pause.mode == PauseMode::kAll);
 }
 
 // Like a client's command it waits for room in the write window, and for the end of CLIENT PAUSE.
@@ -152,14 +152,14 @@ bool Participant::MustHoldBack(const CallMessage& request) {
     if (!step.checks_memory) continue;
     for (const std::string& arg : step.args) growth_bytes += arg.size();
   }
-  if (growth_bytes > 0 && !state().window.Admits(growth_bytes)) return true;
+  if (growth_bytes > 0 && !state().post.window().Admits(growth_bytes)) return true;
   const auto writes = [](const auto& key) { return key.second == LockMode::kExclusive; };
   return IsPaused(request.locks.whole == LockMode::kExclusive ||
                   std::ranges::any_of(request.locks.keys, writes));
 }
 
 bool Participant::AwaitsTier(const CallMessage& request) {
-  const Keyspace& keyspace = state().parts.shard->keyspace();
+  const Keyspace& keyspace = state().keyspace();
   KeyspaceTier* const tier = keyspace.tier();
   if (tier == nullptr) return false;
   bool waits = false;
@@ -179,7 +179,7 @@ bool Participant::AwaitsTier(const CallMessage& request) {
     waits |= step.checks_memory && !IsFull() && tier->spiller().HoldsWriters();
     if (step.op != Step::Op::kList || step.args.size() < 2) continue;
     uint64_t count = ParseUint64(step.args[1]).value_or(1);
-    waits |= AwaitsWalk(state().parts.shard->services(), step.db, request.partition,
+    waits |= AwaitsWalk(state().services(), step.db, request.partition,
                         ParseUint64(step.args[0]).value_or(0), &count);
   }
   tier->reads().Submit();
@@ -210,7 +210,7 @@ void Participant::Grant(PartitionId partition) {
                            (!is_holder && request.locks.Conflicts(ahead));
     if (!conflicts || IsPlanted(DriverBug::kLocksIgnored)) {
       if (request.waits_since.has_value()) {
-        state().parts.shared_state->lock_wait_us +=
+        state().shared().lock_wait_us +=
             static_cast<uint64_t>(link_->now().value() - request.waits_since->value());
       }
       Run(message, request.locks);
@@ -228,7 +228,7 @@ void Participant::Grant(PartitionId partition) {
 }
 
 bool Participant::IsFull() {
-  Eviction& eviction = state().parts.shard->eviction();
+  Eviction& eviction = state().shard().eviction();
   if (!eviction.limited()) return false;
   const bool is_full = eviction.MakeRoom(0) == Eviction::Outcome::kFull;
   eviction.EndCommand();
@@ -244,8 +244,8 @@ void Participant::Void(const CallMessage& request, Hold* hold) {
 
 // A locked key does not expire, so one that is past its time goes before it is locked.
 void Participant::ExpireKeysOf(const CallMessage& request) {
-  Keyspace& keyspace = state().parts.shard->keyspace();
-  const UnixMs now = state().parts.shard->now();
+  Keyspace& keyspace = state().keyspace();
+  const UnixMs now = state().shard().now();
   for (const DbIndex db : keyspace.NonEmptyDatabases()) {
     if (keyspace.usage().ExpiryCount(db) == 0) continue;
     for (const auto& [key, mode] : request.locks.keys) {
@@ -262,7 +262,7 @@ void Participant::Run(const CallMessage& request, const LockSet& locks) {
   const Name name{request.partition, request.id};
   const MonoUs now = link_->now();
   // Never earlier than what this shard has done before, which a time to live would show.
-  const UnixMs time = std::max(request.now, state().parts.shard->now());
+  const UnixMs time = std::max(request.now, state().shard().now());
   Hold& hold = holds_.try_emplace(name, Hold{time, now}).first->second;
   hold.due = std::max(hold.due, now + kLockLeaseUs);
   Void(request, &hold);
@@ -324,7 +324,7 @@ void Participant::EndRun(const CallMessage& request, CallMessage&& answer, bool 
 
 void Participant::EraseHold(const Name& name) {
   const auto hold = holds_.extract(name);
-  if (!hold.empty() && hold.mapped().primary.has_value()) --state().parts.shared_state->intents;
+  if (!hold.empty() && hold.mapped().primary.has_value()) --state().shared().intents;
   state().locks.Release(name.first, name.second);
 }
 
@@ -344,7 +344,7 @@ void Participant::HandOver(PartitionId partition) {
   // The lead may come back before anybody else has served.
   state().GroupOf(partition).handed_interests = std::move(handed);
   // No client's reply is to wait for it.
-  state().touched.EraseIf([=](PartitionId touched) { return touched == partition; });
+  state().replies.touched().EraseIf([=](PartitionId touched) { return touched == partition; });
 }
 
 void Participant::Follow(PartitionId partition) {

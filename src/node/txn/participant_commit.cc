@@ -25,7 +25,7 @@ LockSet Participant::LocksOfEffects(const Hold& hold) const {
   for (const auto& [step, effect] : hold.effects) {
     if (IsOfWholePartition(effect.args[0])) locks.AddWhole(LockMode::kExclusive);
     for (const CallKey& key : KeysOfEffect(*state().parts.commands, effect)) {
-      locks.Add(state().parts.shard->keyspace().HashOf(key.text), LockMode::kExclusive);
+      locks.Add(state().keyspace().HashOf(key.text), LockMode::kExclusive);
     }
   }
   return locks;
@@ -35,7 +35,7 @@ LockRequest Participant::TakeReads(Hold* hold) const {
   LockSet covered = LocksOfEffects(*hold);
   LockRequest reads{.whole = std::min(hold->asked.whole, LockMode::kShared)};
   for (auto& [key, mode] : std::exchange(hold->asked.keys, {})) {
-    const uint64_t hash = state().parts.shard->keyspace().HashOf(key);
+    const uint64_t hash = state().keyspace().HashOf(key);
     if (covered.keys().contains(hash)) continue;
     covered.Add(hash, LockMode::kShared);
     reads.keys.emplace_back(std::move(key), LockMode::kShared);
@@ -54,7 +54,7 @@ void Participant::Lead(PartitionId partition) {
     }
     if (IsPlanted(DriverBug::kIntentNotRestored)) continue;
     Hold& hold = holds_[name] = {.now = {}, .due = now, .primary = record.primary};
-    ++state().parts.shared_state->intents;
+    ++state().shared().intents;
     for (KeptEffect& effect : record.effects) hold.effects.push_back({0, std::move(effect)});
     LockSet locks = LocksOfEffects(hold);
     if (!IsPlanted(DriverBug::kReadLocksNotRestored))
@@ -76,7 +76,7 @@ void Participant::Prepare(const CallMessage& request, CallMessage answer) {
   Void(request, &hold);
   const bool has_primary = request.kind == CallMessage::Kind::kRun || !request.parts.empty();
   const bool keeps_reads = has_primary && !IsPlanted(DriverBug::kReadLocksGivenUp) &&
-                           state().cluster_map.Has(kFeatureShardCalls);
+                           state().map().Has(kFeatureShardCalls);
   const LockRequest reads = keeps_reads ? TakeReads(&hold) : LockRequest();
   answer.has_effects = !hold.effects.empty() || !reads.empty();
   if (!answer.has_effects) {
@@ -88,13 +88,13 @@ void Participant::Prepare(const CallMessage& request, CallMessage answer) {
     TxnRecord intent{.id = request.id, .primary = request.other, .effects = TakeEffects(&hold)};
     store_.Write(request.partition, {}, &intent, TakeSettled(request.partition, link_->now()),
                  reads);
-    if (state().parts.shared_state->changes.is_on() && !intent.effects.empty()) {
+    if (state().shared().changes.is_on() && !intent.effects.empty()) {
       TxnPart& part = answer.parts.emplace_back(TxnPart{.partition = request.partition});
       for (const KeptEffect& effect : intent.effects)
         part.effects.push_back({effect.db, effect.args});
     }
     for (KeptEffect& effect : intent.effects) hold.effects.push_back({0, std::move(effect)});
-    if (!std::exchange(hold.primary, request.other)) ++state().parts.shared_state->intents;
+    if (!std::exchange(hold.primary, request.other)) ++state().shared().intents;
     state().locks.NotePrepared(request.partition, request.id, link_->now());
     hold.due = link_->now() + kInDoubtUs;
   }
@@ -208,7 +208,7 @@ void Participant::NoteForDecision(const CallMessage& message) {
 }
 
 void Participant::ServeBlocked() {
-  const Services& services = state().parts.shard->services();
+  const Services& services = state().services();
   if (services.process->exclusive) services.dispatcher->ServeGone();
 }
 
@@ -238,7 +238,8 @@ void Participant::LookAtDecisions(MonoUs now) {
     store_.Write(partition, {}, nullptr, TakeSettled(partition, now));
   }
   // No client's reply is to wait for these.
-  state().touched.EraseIf([&](PartitionId partition) { return untouched.contains(partition); });
+  state().replies.touched().EraseIf(
+      [&](PartitionId partition) { return untouched.contains(partition); });
 }
 
 }  // namespace torc::cluster

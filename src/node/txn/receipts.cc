@@ -126,7 +126,7 @@ void Receipts::Tidy(const Place& place, bool is_expired) {
   }
   account.records.erase(account.records.begin(), end);
   if (names.empty()) return;
-  EffectFeed& feed = state_->parts.shard->feed();
+  EffectFeed& feed = state_->shard().feed();
   feed.BeginUnit();
   store_.Erase(place.partition, names);
   if (!is_expired && account.round > 0) Write(place, 0, {}, &feed);
@@ -144,7 +144,7 @@ void Receipts::Look(MonoUs now) {
       const uint64_t oldest = oldest_[sender];
       const bool is_expired = ++account.idle_looks > kReceiptKeptUs / kReceiptLookUs;
       // A unit in the middle of a hand-over would end the term.
-      const bool may_write = !state_->paused.Has(partition);
+      const bool may_write = !state_->groups.paused().Has(partition);
       if (may_write) Tidy({partition, sender, oldest, &account}, is_expired);
       const bool stays = !may_write || !is_expired;
       if (stays) still_known[sender] = oldest;

@@ -14,21 +14,21 @@ namespace {
 AnswerPiece AnswerForPartitions(const ShardState& state, const Step& step, AskedPartitions asked) {
   if (step.args.size() < 4) return {};
   const std::vector<std::string_view> words = ViewsOf(step.args);
-  return AnswerSearchRound(state.parts.shard->services(), step.db, std::span(words).subspan(2),
-                           words[1], std::move(asked));
+  return AnswerSearchRound(state.services(), step.db, std::span(words).subspan(2), words[1],
+                           std::move(asked));
 }
 
 // Adds those of the `wanted` partitions that the shard serves.
 void AddServedPartitions(ShardState& shard, const PartitionSet& wanted, AskedPartitions* asked) {
-  const PartitionSet led = shard.led.set() & wanted;
+  const PartitionSet led = shard.groups.led() & wanted;
   for (const PartitionId partition : led)
-    asked->terms[partition.value()] = shard.led.TermOf(partition).value();
+    asked->terms[partition.value()] = shard.groups.TermOf(partition).value();
   asked->readable.AddAll(led);
-  if (shard.paused.empty() && shard.locks.empty()) return;
+  if (shard.groups.paused().empty() && shard.locks.empty()) return;
   LockSet whole;
   whole.AddWhole(LockMode::kShared);
   for (const PartitionId partition : led) {
-    const bool is_paused = shard.paused.Has(partition);
+    const bool is_paused = shard.groups.paused().Has(partition);
     if (is_paused) asked->terms[partition.value()] = 0;
     if (is_paused || (shard.locks.Has(partition) && shard.locks.BlockedSince(partition, whole)))
       asked->readable.Remove(partition);
@@ -39,14 +39,13 @@ void AddServedPartitions(ShardState& shard, const PartitionSet& wanted, AskedPar
 
 std::string AnswerSearchOfNode(ShardState* state, const Step& step) {
   if (step.args.size() < 2) return {};  // malformed
-  if (step.args.size() == 2)
-    return AnswerCursorRequest(state->parts.shard->services(), step.args[1]);
+  if (step.args.size() == 2) return AnswerCursorRequest(state->services(), step.args[1]);
   const size_t count = state->groups.size();
   const PartitionSet wanted = PartitionSet::FromBytes(step.args[0], count);
   AskedPartitions asked{std::vector<uint64_t>(count)};
-  for (ShardState* shard : state->shards) AddServedPartitions(*shard, wanted, &asked);
+  for (ShardState* shard : state->shards()) AddServedPartitions(*shard, wanted, &asked);
   AnswerPiece piece = AnswerForPartitions(*state, step, std::move(asked));
-  if (piece.kind == AnswerPiece::Kind::kLast) state->TouchAfterRead(piece.partitions);
+  if (piece.kind == AnswerPiece::Kind::kLast) state->replies.TouchAfterRead(piece.partitions);
   return EncodeAnswerPiece(std::move(piece), count);
 }
 

@@ -21,7 +21,7 @@ constexpr std::string_view kMalformedStep = "-ERR another node has sent a malfor
 
 }  // namespace
 
-void EmitKept(EffectFeed* feed, const KeptEffect& effect) {
+void EmitKept(EffectFeed* feed, const KeptEffect& effect, PartitionId partition) {
   const std::vector<std::string_view> args = ViewsOf(effect.args);
   std::vector<std::vector<std::string_view>> parts;
   std::vector<KeyEvent> events;
@@ -32,13 +32,17 @@ void EmitKept(EffectFeed* feed, const KeptEffect& effect) {
                       parts.emplace_back(ViewsOf(event.parts))});
   }
   feed->BeginUnit();
-  feed->Emit({.db = effect.db, .args = args, .events = events, .client = ClientId(effect.client)});
+  feed->Emit({.db = effect.db,
+              .args = args,
+              .events = events,
+              .client = ClientId(effect.client),
+              .only = partition});
   feed->EndUnit();
 }
 
 Trial::Trial(Parts parts)
     : parts_(parts),
-      served_(&parts.state->parts.shard->keyspace()),
+      served_(&parts.state->keyspace()),
       kept_(parts.kept == nullptr ? nullptr : parts.kept->get()),
       earlier_effect_count_(parts.effects->size()) {
   parts_.scratch->Begin(parts_.now);
@@ -228,7 +232,7 @@ void Trial::Keep(const Step& step, Scratch::Result* result) {
   for (size_t i = 0; i < result->effects.size(); ++i) {
     KeptEffect& effect = result->effects[i];
     if (effect.args.empty()) {
-      EmitKept(&parts_.state->parts.shard->feed(), effect);
+      EmitKept(&parts_.state->shard().feed(), effect, parts_.partition);
       continue;
     }
     if (result->causes[i] != Cause::kCommand) {
@@ -252,9 +256,7 @@ size_t Trial::Count(DbIndex db) {
             OriginalOf(db, key.second) != nullptr);
   });
   return served_->partitions().KeyCount(*source, parts_.partition) - static_cast<size_t>(replaced) +
-         tried +
-         CountAvailable(parts_.state->parts.shard->services().cluster, *source, parts_.partition)
-             .keys;
+         tried + CountAvailable(parts_.state->services().cluster, *source, parts_.partition).keys;
 }
 
 // The keys of the scratch shard stand in for their originals, and come at the partition's end.
@@ -278,8 +280,7 @@ KeyList Trial::List(const Step& step) {
   ScanHint hint{GlobPrefix(pattern)};
   for (uint64_t stretches = 1; source.has_value(); ++stretches) {
     list.next = ScanBothKinds(
-        parts_.state->parts.shard->services().cluster, *served_, *source, parts_.partition,
-        list.next,
+        parts_.state->services().cluster, *served_, *source, parts_.partition, list.next,
         [&](const Entry& entry) {
           if (tried.empty() || !tried.contains({step.db, std::string(entry.key())})) take(entry);
         },

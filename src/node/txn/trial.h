@@ -77,6 +77,6 @@ class Trial {
 };
 
 // Tells the shard's sinks of an effect that has been applied, or of a miss.
-void EmitKept(EffectFeed* feed, const KeptEffect& effect);
+void EmitKept(EffectFeed* feed, const KeptEffect& effect, PartitionId partition);
 
 }  // namespace torc::cluster

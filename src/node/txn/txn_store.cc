@@ -30,13 +30,13 @@ const std::string& TxnStore::TagOf(PartitionId partition) {
   std::string& tag = tags_[partition.value()];
   for (uint32_t number = 0; tag.empty(); ++number) {
     const std::string tried = "{" + std::to_string(number) + "}";
-    if (state_->parts.shard->keyspace().Ref(tried).partition == partition) tag = tried;
+    if (state_->keyspace().Ref(tried).partition == partition) tag = tried;
   }
   return tag;
 }
 
 Words TxnStore::NamesOf(PartitionId partition, size_t name_bytes) {
-  const PartitionTable* const table = state_->parts.shard->keyspace().TableOf(kSystemDb, partition);
+  const PartitionTable* const table = state_->keyspace().TableOf(kSystemDb, partition);
   if (table == nullptr) return {};
   Words names;
   table->ForEach([&](const Entry* entry) {
@@ -48,7 +48,7 @@ Words TxnStore::NamesOf(PartitionId partition, size_t name_bytes) {
 }
 
 bool TxnStore::Has(PartitionId partition, std::string_view name) {
-  const Keyspace& keyspace = state_->parts.shard->keyspace();
+  const Keyspace& keyspace = state_->keyspace();
   return keyspace.Peek(kSystemDb, keyspace.Ref(key_.assign(TagOf(partition)).append(name))).entry !=
          nullptr;
 }
@@ -65,7 +65,7 @@ void TxnStore::Put(PartitionId partition, std::string_view name, std::string_vie
   const std::array<std::string_view, 3> set = {"SET", key_.assign(TagOf(partition)).append(name),
                                                value};
   replayer_.Apply(kSystemDb, set);
-  state_->parts.shard->eviction().EndCommand();
+  state_->shard().eviction().EndCommand();
   feed->BeginUnit();
   feed->Emit({.db = kSystemDb, .args = set, .events = {}});
   feed->EndUnit();
@@ -78,12 +78,12 @@ void TxnStore::Erase(PartitionId partition, const Words& names) {
 }
 
 void TxnStore::Flush(PartitionId partition, const KeptEffect& flush) {
-  Keyspace& keyspace = state_->parts.shard->keyspace();
+  Keyspace& keyspace = state_->keyspace();
   const bool is_all = flush.args[0] == "FLUSHALL";
   for (const DbIndex db : is_all ? keyspace.NonEmptyDatabases() : std::vector{flush.db}) {
     keyspace.partitions().Flush(db, partition);
   }
-  TrackingTable& tracking = *state_->parts.shard->services().process->tracking;
+  TrackingTable& tracking = *state_->services().process->tracking;
   if (tracking.client_count() == 0) return;
   tracking.InvalidateIf(
       [&](std::string_view key) { return keyspace.Ref(key).partition == partition; });
@@ -92,22 +92,20 @@ void TxnStore::Flush(PartitionId partition, const KeptEffect& flush) {
 void TxnStore::Apply(PartitionId partition, const KeptEffect& effect) {
   const std::vector<std::string_view> argv = ViewsOf(effect.args);
   if (const auto swapped = SwappedBy(argv)) {
-    state_->parts.shard->keyspace().partitions().Swap(swapped->first, swapped->second, partition);
+    state_->keyspace().partitions().Swap(swapped->first, swapped->second, partition);
   } else if (IsFlush(effect.args[0])) {
     Flush(partition, effect);
   } else {
     replayer_.Apply(effect.db, argv);
   }
-  EmitKept(&state_->parts.shard->feed(), effect);
+  EmitKept(&state_->shard().feed(), effect, partition);
 }
 
 void TxnStore::Write(PartitionId partition, std::span<const KeptEffect> effects,
                      const TxnRecord* record, std::span<const TxnId> erased,
                      const LockRequest& reads) {
-  Shard& shard = *state_->parts.shard;
-  state_->running.slot = state_->GroupOf(partition).first_slot;
-  state_->running.write_copies = WriteCopies::kMost;
-  state_->running.flushed_alone = partition;
+  Shard& shard = state_->shard();
+  state_->replies.Want(WriteCopies::kMost);
   shard.feed().BeginUnit();
   for (const KeptEffect& effect : effects) Apply(partition, effect);
   if (record != nullptr)
@@ -121,12 +119,11 @@ void TxnStore::Write(PartitionId partition, std::span<const KeptEffect> effects,
   }
   Erase(partition, names);
   shard.feed().EndUnit();
-  state_->running.flushed_alone.reset();
   shard.eviction().EndCommand();
 }
 
 void TxnStore::LogHandedInterests(PartitionId partition, std::string_view interests) {
-  EffectFeed& feed = state_->parts.shard->feed();
+  EffectFeed& feed = state_->shard().feed();
   feed.BeginUnit();
   Put(partition, {}, interests, &feed);
   Erase(partition, {std::string()});

@@ -19,7 +19,7 @@ void ConfirmCopy(Keyspace& copies, DbIndex db, PartitionId partition, uint64_t h
 
 void TouchOwnKeys(const ShardState& state, const std::vector<TouchedKeys::Key>& keys) {
   constexpr size_t kTogether = 64;
-  Keyspace& served = state.parts.shard->keyspace();
+  Keyspace& served = state.keyspace();
   const auto sought = [&](size_t i) {
     return served.Seek(DbIndex(keys[i].db), {{}, keys[i].hash, PartitionId(keys[i].partition)});
   };
@@ -29,7 +29,7 @@ void TouchOwnKeys(const ShardState& state, const std::vector<TouchedKeys::Key>& 
                            [&](size_t ahead) { return sought(i + ahead); });
     const DbIndex db(keys[i].db);
     const PartitionId partition(keys[i].partition);
-    if (!state.groups[partition.value()].leading) {
+    if (!state.groups[partition].leading) {
       if (keys[i].was_missed == 0) ConfirmCopy(state.copies(), db, partition, keys[i].hash);
       continue;
     }
@@ -45,17 +45,17 @@ void TouchOwnKeys(const ShardState& state, const std::vector<TouchedKeys::Key>& 
 
 // A batch may come to any shard of the node.
 void TouchKeys(ShardState* state, const TouchedKeys& batch) {
-  std::vector<std::vector<TouchedKeys::Key>> by_shard(state->shards.size());
+  std::vector<std::vector<TouchedKeys::Key>> by_shard(state->shards().size());
   for (const TouchedKeys::Key& key : batch.keys) {
     if (key.partition < state->groups.size())
-      by_shard[state->owners[key.partition]->parts.shard->index()].push_back(key);
+      by_shard[state->Of(PartitionId(static_cast<uint16_t>(key.partition))).index()].push_back(key);
   }
   for (size_t shard = 0; shard < by_shard.size(); ++shard) {
-    if (state->shards[shard] == state) {
+    if (state->shards()[shard] == state) {
       TouchOwnKeys(*state, by_shard[shard]);
     } else if (!by_shard[shard].empty()) {
-      state->parts.shard->services().router->Notify(
-          shard, [owner = state->shards[shard], keys = std::move(by_shard[shard])] {
+      state->services().router->Notify(
+          shard, [owner = state->shards()[shard], keys = std::move(by_shard[shard])] {
             TouchOwnKeys(*owner, keys);
           });
     }
@@ -70,18 +70,18 @@ CopyTouches::CopyTouches(CallLink* link) : state_(&link->state()) {
 }
 
 void CopyTouches::Add(DbIndex db, const KeyRef& key, const Entry* entry, MonoUs now) {
-  const AccessClock& clock = state_->parts.shard->keyspace().pools().ClockOf(db, key.text);
+  const AccessClock& clock = state_->keyspace().pools().ClockOf(db, key.text);
   const ClockKind kind = clock.kind();
   bool counts = key.hash < Workload::kSampledBelowMax;
   if (entry != nullptr && kind == ClockKind::kLru) counts |= entry->clock() != clock.Fresh();
   if (entry != nullptr && (kind == ClockKind::kLfu || kind == ClockKind::kS3Fifo)) counts = true;
-  const uint16_t leader = counts ? state_->PrimaryOf(key.partition) : ClusterMap::kNobody;
+  const uint16_t leader = counts ? state_->map().PrimaryOf(key.partition) : ClusterMap::kNobody;
   if (leader != ClusterMap::kNobody) AddFor(leader, db, key, entry == nullptr, now);
 }
 
 void CopyTouches::AddKept(MonoUs now) {
-  const ClusterMap& map = state_->cluster_map;
-  for (const S3Fifo::Arrival& kept : state_->parts.shard->keyspace().pools().s3_fifo().TakeKept()) {
+  const ClusterMap& map = state_->map();
+  for (const S3Fifo::Arrival& kept : state_->keyspace().pools().s3_fifo().TakeKept()) {
     if (!map.Has(kFeatureShardCalls) || kept.partition >= map.replicas.size()) return;
     for (const uint16_t node : map.replicas[kept.partition]) {
       if (!map.nodes[node].myself && !map.nodes[node].failed)
@@ -93,7 +93,7 @@ void CopyTouches::AddKept(MonoUs now) {
 
 void CopyTouches::AddFor(uint16_t node, DbIndex db, const KeyRef& key, bool was_missed,
                          MonoUs now) {
-  std::vector<TouchedKeys::Key>& batch = batches_[state_->cluster_map.nodes[node].id].keys;
+  std::vector<TouchedKeys::Key>& batch = batches_[state_->map().nodes[node].id].keys;
   batch.push_back({key.hash, db.value(), key.partition.value(), static_cast<uint16_t>(was_missed)});
   due_ = std::min(due_, now + kWaitUs);
   if (batch.size() >= kTouchBatchKeys) Flush();
@@ -102,8 +102,7 @@ void CopyTouches::AddFor(uint16_t node, DbIndex db, const KeyRef& key, bool was_
 void CopyTouches::Flush() {
   due_ = MonoUs(INT64_MAX);
   for (const auto& [node, batch] : std::exchange(batches_, {})) {
-    PostCall(state_, {NodeId(node), static_cast<uint32_t>(state_->parts.shard->index())},
-             Pack(batch));
+    PostCall(state_, {NodeId(node), static_cast<uint32_t>(state_->index())}, Pack(batch));
   }
 }
 

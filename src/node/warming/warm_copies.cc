@@ -10,7 +10,7 @@ namespace torc::cluster {
 
 void TellReadKeys(ShardState* state) {
   const KeyspaceTier* const tier = state->copies().tier();
-  const ClusterMap& cluster_map = state->cluster_map;
+  const ClusterMap& cluster_map = state->map();
   if (tier == nullptr || tier->shared().cold_bytes() == 0 || cluster_map.primaries.empty()) return;
   std::map<PartitionId, std::vector<WarmKeys::Database>> told;
   for (ReadSample::Key& key : tier->reads().sample().Take()) {

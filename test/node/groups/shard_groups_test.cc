@@ -59,7 +59,7 @@ class MemberShard {
     replies.Clear();
     test_.shard().BeginTurn();
     test_.shard().Execute(session_, argv);
-    condition_ = groups_->EndRun(false);
+    condition_ = groups_->run().End(false);
     std::string reply(replies.view());
     replies.Clear();
     return reply;
@@ -86,7 +86,9 @@ class MemberShard {
   // What the last command's reply waits for.
   uint64_t condition() const { return condition_; }
   bool Released() const { return ReplyGate(0, &groups_->waits()).Opens(condition_); }
-  uint64_t Digest() { return test_.shard().keyspace().Digest() + groups_->copies().Digest(); }
+  uint64_t Digest() {
+    return test_.shard().keyspace().Digest() + groups_->state().copies().Digest();
+  }
 
  private:
   LiveOptions live_{.move_slice_us = 0};  // one step a turn
@@ -254,7 +256,7 @@ TEST_CASE("partitions are saved in steps as they were when asked for, whatever c
     int steps = 0;
     for (; consensus.saved.size() < kPartitions; ++steps, consensus.Collect()) {
       REQUIRE(steps < 100'000);
-      one.groups().WorkBetweenTurns();
+      one.groups().upkeep().Work();
       // Tables shrink, or grow, under the walk.
       for (int i = 0; i < (seed == 1 ? 20 : 400); ++i) {
         seed % 2 == 0 ? one.Run({"DEL", std::to_string(stream.Below(kKeys))})
@@ -317,10 +319,10 @@ TEST_CASE("a save is given up when its partition is flushed") {
   one.Run({"SET", "k", "v"});
   SaveAll(&one);
   one.Run({"FLUSHALL"});
-  one.groups().WorkBetweenTurns();
+  one.groups().upkeep().Work();
   clock.AdvanceMs(100);  // a save goes on by itself once clients have stopped writing
-  one.groups().WorkBetweenTurns();
-  while (one.groups().HasMessages()) one.groups().WorkBetweenTurns();
+  one.groups().upkeep().Work();
+  while (one.groups().HasMessages()) one.groups().upkeep().Work();
   consensus.Collect();
   REQUIRE(consensus.saved.size() == kPartitions);
   CHECK(consensus.saved[one.shard().keyspace().Ref("k").partition.value()] == nullptr);
@@ -336,21 +338,21 @@ std::string DropCopiesUnderCheckpoint(FakeConsensus* consensus, FakeClock* clock
   MemberShard& node = consensus->follower();
   const auto weigh = [&] {
     clock->AdvanceMs(100);
-    node.groups().WorkBetweenTurns();
+    node.groups().upkeep().Work();
     return node.shared_state().garbage_bytes.load();
   };
   while (node.groups().HasMessages()) node.groups().BeginTurn();
   node.Tell({.kind = ToShard::Kind::kCheckpoint, .payloads = {"./base"}});
-  node.groups().Step();
+  node.groups().upkeep().Step();
   for (uint16_t i = 0; i < kPartitions; ++i)
     node.Tell({.kind = ToShard::Kind::kClear, .partition = PartitionId(i)});
   const bool spares_keys = weigh() > kKeys * kValueBytes / 2;
   while (true) {
-    node.groups().Step();
+    node.groups().upkeep().Step();
     for (const ToConsensus& message : node.Messages()) {
       if (message.kind != ToConsensus::Kind::kCheckpointMade) continue;
       CHECK(spares_keys == !message.payload.empty());
-      while (node.groups().copies().graveyard().has_garbage()) weigh();
+      while (node.groups().state().copies().graveyard().has_garbage()) weigh();
       return message.payload;
     }
   }
@@ -380,7 +382,7 @@ TEST_CASE("a load that has time rests, and brings the same keys") {
   SaveAll(&one);
   for (int turn = 0; turn < 10'000 && consensus.saved.size() < kPartitions; ++turn) {
     clock.AdvanceMs(100);
-    one.groups().WorkBetweenTurns();
+    one.groups().upkeep().Work();
     consensus.Collect();
   }
   for (const auto& state : consensus.saved) state->has_time = true;

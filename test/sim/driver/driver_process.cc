@@ -224,7 +224,7 @@ size_t DriverProcess::UsedBytes() const {
   for (ShardLoop* loop : loops_) {
     Shard& shard = loop->shard();
     bytes += shard.keyspace().usage().data_bytes() +
-             member_->groups(shard.index()).copies().usage().data_bytes();
+             member_->groups(shard.index()).state().copies().usage().data_bytes();
     bytes += static_cast<size_t>(shard.eviction().budget().leaving_bytes());
   }
   return bytes;
@@ -247,10 +247,10 @@ bool DriverProcess::HasTransactions() {
     has_any |= record->key().size() != record->key().find('}') + 1 + kReceiptNameBytes;
   };
   for (size_t shard = 0; shard < loops_.size(); ++shard) {
-    has_any |= member_->groups(shard).has_locks();
+    has_any |= !member_->groups(shard).state().locks.empty();
     for (uint16_t i = 0; i < world_->options.partitions; ++i) {
       for (const Keyspace* keyspace :
-           {&loops_[shard]->shard().keyspace(), &member_->groups(shard).copies()}) {
+           {&loops_[shard]->shard().keyspace(), &member_->groups(shard).state().copies()}) {
         if (const auto* table = keyspace->TableOf(kSystemDb, PartitionId(i))) table->ForEach(note);
       }
     }
@@ -261,7 +261,7 @@ bool DriverProcess::HasTransactions() {
 std::optional<uint64_t> DriverProcess::DigestOf(const std::string& key) {
   const size_t shard = ShardOwning(first_shard_.shard().keyspace().Ref(key).partition);
   for (const Keyspace* keyspace :
-       {&loops_[shard]->shard().keyspace(), &member_->groups(shard).copies()}) {
+       {&loops_[shard]->shard().keyspace(), &member_->groups(shard).state().copies()}) {
     const Keyspace::Found found = keyspace->Peek(DbIndex(0), keyspace->Ref(key));
     if (found) return EntryDigest(*keyspace, DbIndex(0), *found.entry);
   }
