@@ -113,6 +113,7 @@ struct AvailableSpec {
   bool depends_on_values = false;  // a repeat may write something else
   bool tells_siblings = false;     // to a client that takes attributes
   bool reads_any_type = false;     // a read that is allowed whatever its group
+  bool reads_named_parts = false;  // a read of nothing but the parts that follow its key
   std::string_view read = {};      // with PartWords::kRange
   std::string_view refusal = {};   // why it is refused, as the end of a sentence
 };

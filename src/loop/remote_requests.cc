@@ -287,7 +287,8 @@ bool RemoteRequests::MustBeLateNow(const RemoteBatch::Request& request) {
 bool RemoteRequests::AwaitsKeys(Session& visitor, const RemoteBatch::Request& request) const {
   visitor.db = request.db;
   if (request.command->is_on_available_keys)
-    return groups_->state().available.MustWait(request.db, *request.command, request.args);
+    return groups_->state().available.NeedOf(request.db, *request.command, request.args) ==
+           ColdReads::Need::kWait;
   return WaitCauseOf(ReadinessOf(shard_->services(), visitor, *request.command, request.args,
                                  request.key)) != WaitCause::kNone;
 }

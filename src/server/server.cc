@@ -306,8 +306,8 @@ Status Server::StartShards() {
     other_shards_ = std::move(others).value();
     shard_loops_ = other_shards_->group().loops;
   }
-  logged_shards_.assign(shard_loops_.begin(), shard_loops_.end());
-  for (ShardLoop* loop : shard_loops_) tier_.Serve(&loop->shard(), [loop] { loop->Wake(); });
+  for (ShardLoop* loop : shard_loops_) logged_shards_.push_back(&loop->logged());
+  for (ShardLoop* loop : shard_loops_) tier_.Serve(&loop->shard(), [loop] { loop->loop().Wake(); });
   ProcessServices& process = *shard_->services().process;
   process.server = this;
   process.acl_file = &users_;
@@ -362,7 +362,7 @@ void Server::StartReplication() {
       .queue = disk_thread_.get(),
       .streams = std::move(streams),
       .feeders = std::move(feeders),
-      .wake = [this](size_t shard) { shard_loops_[shard]->Wake(); },
+      .wake = [this](size_t shard) { shard_loops_[shard]->loop().Wake(); },
       .own_port =
           [this] {
             const bool encrypted = replication_options_.encrypted || options_.port == 0;

@@ -56,7 +56,7 @@ void Server::AcceptFromHttp(int descriptor, ShardClient::Sees sees) {
   // During an upgrade the node serves its own keys, as it did before.
   const bool is_standalone = sees == ShardClient::Sees::kCluster && cluster_ != nullptr &&
                              cluster_options_.has_standalone_port() &&
-                             cluster_->groups(0).cluster_map().Has(kFeatureTransactions);
+                             cluster_->groups(0).state().map().Has(kFeatureTransactions);
   Accept(std::move(stream), is_standalone ? Listeners::Kind::kStandalone : Listeners::Kind::kPlain);
 }
 

@@ -205,7 +205,7 @@ bool ShardLoop::Turn() {
 
 void ShardLoop::BeginTurn() {
   shard_->BeginTurn();
-  if (log_.BeginTurn(shard_->now())) ReleaseHeld();
+  if (log_.BeginTurn(shard_->now())) held_.ReleaseHeld();
   const bool has_cold_news = HasColdReads(*shard_);
   if (has_cold_news) [[unlikely]] {
     tick_.NoteActivity();
@@ -215,7 +215,7 @@ void ShardLoop::BeginTurn() {
       router_.Notify(waiting, [loop = pool_->loops[waiting]] { loop->WakeParked(kOfDisk); });
     });
   }
-  if (groups_ != nullptr && groups_->BeginTurn(has_cold_news)) ReleaseHeld();
+  if (groups_ != nullptr && groups_->BeginTurn(has_cold_news)) held_.ReleaseHeld();
   if (const WaitCauses ended = groups_ == nullptr ? WaitCauses() : groups_->TakeEndedWaits();
       !ended.empty()) {
     if (pool_ == nullptr && shard_->has_unserved() && !shard_->yielding()) shard_->ServeUnserved();
@@ -225,7 +225,7 @@ void ShardLoop::BeginTurn() {
     shard_->EndDueWaits();
   } else {
     ReceiveBatches();
-    if (groups_ != nullptr && groups_->state().replies.TakeRelease()) ReleaseHeld();
+    if (groups_ != nullptr && groups_->state().replies.TakeRelease()) held_.ReleaseHeld();
   }
   if (forwarder_ != nullptr) forwarder_->TakeReplies();
   fill_waits_.Look();
@@ -239,7 +239,7 @@ void ShardLoop::EndTurn() {
     groups_->Drive();
     // What that commits is applied and answered at once: another turn would cost a system call.
     if (ready_.empty() && groups_->HasMessages() && groups_->BeginTurn()) {
-      ReleaseHeld();
+      held_.ReleaseHeld();
       ExecuteReady();
     }
     if (groups_->state().available.has_output()) groups_->Drive();
@@ -284,7 +284,9 @@ EventLoop::Wait ShardLoop::NextWait() {
     busy = idle_spin_.ShouldSpin(now_ns, options_->busy_poll_us * kNsPerUs);
     if (busy && groups_ != nullptr) groups_->load().NoteSpin(idle_spin_.Spin(now_ns));
   }
-  if (groups_ != nullptr) busy |= groups_->HasMessages() || groups_->wants_drive();
+  if (groups_ != nullptr)
+    busy |= groups_->HasMessages() || groups_->wants_drive() ||
+            groups_->state().ended_waits.has_ended();
   if (replication_.has_replicas() && !busy) [[unlikely]]
     busy = !replication_.BeginSleep();
   if (forwarder_ != nullptr && !busy) busy = forwarder_->has_news();
@@ -337,7 +339,7 @@ void ShardLoop::ExecuteReady() {
 }
 
 void ShardLoop::FinishBatch() {
-  if (log_.attached()) HoldReplies();
+  held_.HoldForLog(batch_.works());
   if (pool_ != nullptr) remote_.exchange()->SendNotices();
   for (const Work& work : batch_.works()) {
     if (limits_.IsFarOverOutput(*work.connection)) work.connection->Kill();
@@ -427,7 +429,7 @@ void ShardLoop::Execute() {
   NoteExecuting(outer);
   if (session.fills != nullptr) [[unlikely]]
     FillWaits::TakeBackReply(connection, run == work.command_count ? work.wire_bytes : 0);
-  if (groups_ != nullptr) HoldForGroups(work);
+  if (groups_ != nullptr) held_.HoldForGroups(work);
   if (run < work.command_count || session.blocked != nullptr ||
       (groups_ != nullptr && run > 0 &&
        (IsCoordinated(session) || connection.forwarded.tried != nullptr))) {
@@ -446,8 +448,8 @@ void ShardLoop::Execute() {
 
 void ShardLoop::SendReplies() {
   // The ring belongs to the loop's own thread; a command that takes long may run on another.
-  if (serves_busy()) return ReplySender::SendEach(batch_.works(), Reached());
-  sender_.Send(batch_.works(), Reached());
+  if (serves_busy()) return ReplySender::SendEach(batch_.works(), held_.Reached());
+  sender_.Send(batch_.works(), held_.Reached());
 }
 
 void ShardLoop::Finish(const Work& work) {
@@ -472,15 +474,7 @@ void ShardLoop::Finish(const Work& work) {
   if (session.close_after_reply && connection.drained() && !IsCoordinated(session))
     return Close(&connection);
   if (limits_.IsOverOutput(connection)) return Close(&connection);
-  // A ticket may have failed while its replies stood behind one from another shard or node.
-  if (groups_ != nullptr && session.replies.held() &&
-      connection.KillIfTicketFailed(&groups_->waits()))
-    return Close(&connection);
-  if (session.replies.held() && !connection.held) {
-    connection.held = true;
-    held_.push_back(&connection);
-    log_.AwaitRelease();
-  }
+  if (!held_.Watch(connection)) return Close(&connection);
   if (!connection.parser().idle()) [[unlikely]]
     connection.PutAside();
   // Under a limit room is made first: see ClientLimits::MakeRoomFor.
@@ -503,7 +497,7 @@ void ShardLoop::Close(Connection* connection) {
   if (connection->session().fills != nullptr) fill_waits_.Forget(*connection);
   quotas_.Forget(*connection);
   shard_->Farewell(connection->session());
-  if (connection->held) std::erase(held_, connection);
+  held_.Forget(connection);
   limits_.Forget(connection);
   clients_.Remove(connection);
 }
@@ -521,7 +515,7 @@ void ShardLoop::CloseAll() {
   log_.HandOver();
   replication_.Feed();
   clients_.VisitSome(clients_.size(), [&](Connection& connection) {
-    connection.Flush(Reached());
+    connection.Flush(held_.Reached());
     all.push_back(&connection);
   });
   for (Connection* connection : all) Close(connection);
@@ -562,10 +556,8 @@ void ShardLoop::OnTick() {
 }
 
 int64_t ShardLoop::IdleWaitMs() const {
-  return groups_ != nullptr && (!groups_->state().groups.paused().empty() ||
-                                groups_->state().copy_reads.waiting())
-             ? 0
-             : shard_->MsUntilTick();
+  const bool pauses = groups_ != nullptr && !groups_->state().groups.paused().empty();
+  return pauses ? 0 : shard_->MsUntilTick();
 }
 
 // All shards stand still for it, those that sleep are woken, and all wait for one that is busy with

@@ -16,7 +16,6 @@
 #include <utility>
 #include <vector>
 
-#include "aof/logged_shard.h"
 #include "aof/shard_aof.h"
 #include "config/server_options.h"
 #include "engine/exchange.h"
@@ -29,6 +28,7 @@
 #include "loop/deadline_timer.h"
 #include "loop/fill_waits.h"
 #include "loop/forward/node_forwarder.h"
+#include "loop/held_replies.h"
 #include "loop/idle_spin.h"
 #include "loop/long_command.h"
 #include "loop/loop_stats.h"
@@ -60,7 +60,7 @@ struct ShardPool {
   std::vector<ShardLoop*> loops;
 };
 
-class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedShard {
+class ShardLoop final : public ConnectionOwner, public BusyHost {
  public:
   // All must outlive the loop object.
   ShardLoop(EventLoop* loop, Shard* shard, const ServerOptions* options);
@@ -91,6 +91,7 @@ class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedSh
   void CloseAll();
 
   ShardReplication& replication() { return replication_; }
+  LoggedShard& logged() { return held_; }
 
   ClientTable& clients() { return clients_; }
   const LoopFigures& figures() const { return stats_.figures(); }
@@ -113,12 +114,6 @@ class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedSh
 
   // The commands that are parked for these causes are tried again.
   void WakeParked(WaitCauses causes);
-
-  // --- LoggedShard
-  ShardAof& log() override { return log_; }
-  void Wake() override { loop_->Wake(); }
-  void ReleaseHeld() override;
-  void DropHeld() override;
 
  private:
   using Work = CommandBatch::Work;
@@ -150,14 +145,6 @@ class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedSh
   void SendReplies();
   void Finish(const Work& work);
   void Close(Connection* connection);
-
-  void HoldReplies();
-  // How far log and groups have come: what replies wait for.
-  ReplyGate Reached() const {
-    return {log_.reached(), groups_ == nullptr ? nullptr : &groups_->waits()};
-  }
-  // What the replies of `work`, just run, wait for in a cluster.
-  void HoldForGroups(const Work& work);
 
   // --- Long commands: shard_loop_yield.cc
   // A turn within a command that takes long, of this shard or of one that has borrowed it; on the thread
@@ -199,6 +186,7 @@ class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedSh
   ReplySender sender_;
   ShardReplication replication_;
   ShardAof log_;
+  HeldReplies held_{loop_, &log_, this};
   LongCommand long_command_;
   ShardBorrower borrower_;
   RemoteRequests remote_;
@@ -206,7 +194,6 @@ class ShardLoop final : public ConnectionOwner, public BusyHost, public LoggedSh
   std::vector<Connection*> ready_;
   std::vector<Session*> noted_;  // with new output, from the outbox
   ParkedClients parked_;
-  std::vector<Connection*> held_;  // have replies that wait for the disk
   IdleSpin idle_spin_;
   TurnSlices slices_;             // of a cluster's node
   bool background_work_ = true;   // Tick has more to do, or has not run yet

@@ -2,6 +2,7 @@
 // are borrowed and lent. See engine/exchange.h and engine/world.h.
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 #include "base/check.h"
@@ -22,6 +23,27 @@ void ShardLoop::Join(ShardPool* group) {
   std::vector<const ClientTable*> tables;
   for (const ShardLoop* loop : group->loops) tables.push_back(&loop->clients_);
   limits_.Share(std::move(tables));
+}
+
+void ShardLoop::JoinCluster(cluster::ShardGroups* groups, std::optional<NodeAccess> access) {
+  groups_ = groups;
+  held_.JoinCluster(groups);
+  borrower_.JoinCluster(groups);
+  remote_.JoinCluster(groups);
+  groups->thread_moves().set_serve_all([this] {
+    const LongCommand::MustFinish must_finish(&long_command_);
+    return remote_.ReceiveAll() && !remote_.has_late();
+  });
+  if (!access) return;
+  forwarder_ = std::make_unique<NodeForwarder>(NodeForwarder::Parts{.loop = loop_,
+                                                                    .shard = shard_,
+                                                                    .options = options_,
+                                                                    .batch = &batch_,
+                                                                    .groups = groups_,
+                                                                    .remote = &remote_,
+                                                                    .access = *std::move(access)});
+  shard_->services().forwarder = forwarder_.get();
+  remote_.OfferMovedTo(std::bind_front(&NodeForwarder::TakesOver, forwarder_.get()));
 }
 
 void ShardLoop::Part() {

@@ -22,7 +22,7 @@ namespace torc {
 
 void ShardLoop::BecomeBusy() {
   const Work current = batch_.CutAtCurrent([this](Connection& connection) { Ready(&connection); });
-  if (log_.attached()) HoldReplies();
+  held_.HoldForLog(batch_.works());
   SendReplies();
   for (const Work& work : batch_.works()) Finish(work);
   batch_.KeepOnly(current);
@@ -42,7 +42,7 @@ void ShardLoop::StopOthers() {
 void ShardLoop::ServeOthers() {
   const cluster::ClientRun::PutAside command(groups_ == nullptr ? nullptr : &groups_->run());
   const bool is_first = long_command_.client() == nullptr;
-  if (groups_ != nullptr) is_first ? HoldForGroups(batch_.current()) : groups_->run().Drop();
+  if (groups_ != nullptr) is_first ? held_.HoldForGroups(batch_.current()) : groups_->run().Drop();
   if (is_first) BecomeBusy();
   if (pool_ == nullptr) return TurnWithin();
   for (ShardLoop* loop : pool_->loops) loop->TurnWithin();
@@ -60,7 +60,7 @@ void ShardLoop::Yield() {
   const cluster::ClientRun::PutAside command(groups_ == nullptr ? nullptr : &groups_->run());
   const bool is_first = long_command_.client() == nullptr && !remote_.running_late();
   // What its client was told before waits like every reply.
-  if (groups_ != nullptr) is_first ? HoldForGroups(batch_.current()) : groups_->run().Drop();
+  if (groups_ != nullptr) is_first ? held_.HoldForGroups(batch_.current()) : groups_->run().Drop();
   const ShardSet shards = borrower_.shards();
   const bool borrowed = borrower_.in_turn();
   long_command_.NoteYield();
@@ -102,7 +102,7 @@ void ShardLoop::TurnWithin() {
 }
 
 void ShardLoop::BeginBusyTurn() {
-  if (log_.BeginTurn(shard_->now())) ReleaseHeld();
+  if (log_.BeginTurn(shard_->now())) held_.ReleaseHeld();
   if (pool_ != nullptr) {
     // Nobody waits for shards now: what these clients want is refused.
     for (Connection* connection : std::exchange(*borrower_.ReleaseWaiting(), {})) Ready(connection);

@@ -144,8 +144,7 @@ std::optional<Route> TxnCoordinator::AwaitMetadataLock(const Session& client,
   const MetadataHold::Answer answer = state_->metadata_hold.Want(now);
   if (answer == MetadataHold::Answer::kHeld) return std::nullopt;
   if (answer == MetadataHold::Answer::kUnavailable) return Route::Refused(kMetadataIsLocked);
-  state_->copy_reads.RetryAt(now.value() + kTxnLookUs);
-  return Route::Parked(WaitCause::kMetadata);
+  return state_->ended_waits.ParkUntil(WaitCause::kMetadata, now + kTxnLookUs);
 }
 
 // A forwarded command leaves no trace on its client's node.

@@ -24,9 +24,6 @@ namespace {
 // Time for a committed topology change to get to all reachable nodes: a few heartbeats.
 constexpr int64_t kTextSpreadsUs = 500'000;
 
-constexpr std::string_view kBehindRefused =
-    "TRYAGAIN a command before this one belongs to another node";
-
 // Whether the call may add data now, rather than at a later EXEC.
 bool MayGrow(const Session& session, const Command& command) {
   if (session.transaction != nullptr) {
@@ -40,7 +37,7 @@ bool MayGrow(const Session& session, const Command& command) {
 }  // namespace
 
 void RunAvailableForm(CommandContext& context, ArgCursor /*args*/) {
-  static_cast<CallRouter*>(context.services.cluster_router)->available().Run(context);
+  static_cast<CallRouter*>(context.services.cluster_router)->RunAvailable(context);
 }
 
 void CallRouter::Coordinate(Session& session, const Command& command, Argv argv) {
@@ -78,9 +75,7 @@ void CallRouter::KeepReceipt(const Stamp& stamp, std::string_view reply, bool ha
 const Services* CallRouter::AdmitsRead(Session& session, const KeyRef& key,
                                        const Command* unobserved) {
   if (!state_->available.IsPlainlyStrong(session.db, key.text)) [[unlikely]]
-    return unobserved == nullptr || (session.forward_round != 0 && available_refused_.Has(session))
-               ? nullptr
-               : state_->available.AdmitsRead(session, *unobserved, key);
+    return available_.AdmitsRead(session, key, unobserved);
   const PartitionId partition = key.partition;
   const LocalGroup& group = state_->groups[partition];
   const bool is_usual = group.leading && state_->groups.paused().empty() &&
@@ -154,32 +149,6 @@ Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, c
   return is_early ? WriteCopies::kOne : WriteCopies::kMost;
 }
 
-Route CallRouter::JudgeAvailable(Session& session, const Command& command, Argv argv,
-                                 const KeyRef& hint) {
-  const Route route = state_->available.Judge(session, command, argv, hint);
-  if (route.is_local() || session.visiting) return route;
-  if (command.Has(kWrite)) {
-    for (auto& writes : ClusterPartOf(session, state_->parts).writes) writes.has_available = true;
-  }
-  return JudgeAvailableRound(session, command, route);
-}
-
-Route CallRouter::JudgeAvailableRound(const Session& session, const Command& command, Route route) {
-  if (session.forward_round == 0) return route;
-  if (available_refused_.Has(session)) return Route::RefusedForNow(kBehindRefused);
-  if (route.is_local() || route.kind == Route::Kind::kAvailable) {
-    const PartitionId partition = state_->PartitionOfSlot(session.slot);
-    if (state_->Holds(partition) && peers_.Of(partition).available_refused_.Has(session)) {
-      route = Route::RefusedForNow(kBehindRefused);
-    } else if (command.Has(kWrite) &&
-               stale_links_.Take(session.id, state_->shared().stalls, state_->now())) {
-      route = Route::RefusedForNow("TRYAGAIN the node has been out of touch");
-    }
-  }
-  if (route.asks_for_repeat()) available_refused_.Note(session);
-  return route;
-}
-
 [[gnu::always_inline]] inline Route CallRouter::Judge(Session& session, const Command& command,
                                                       Argv argv, const KeyRef& hint) {
   // For a command from another shard, its client's shard has decided whether it reads a copy.
@@ -187,10 +156,9 @@ Route CallRouter::JudgeAvailableRound(const Session& session, const Command& com
   std::optional<int64_t> came_us;
   if (session.cluster != nullptr) came_us = std::exchange(session.cluster->waits_since_us, {});
   if (command.is_on_available_keys) [[unlikely]]
-    return JudgeAvailableRound(session, command,
-                               state_->available.JudgeVisitor(session, command, argv, hint));
+    return available_.JudgeVisitor(session, command, argv, hint);
   if (state_->available.in_use()) [[unlikely]] {
-    const Route route = JudgeAvailable(session, command, argv, hint);
+    const Route route = available_.Judge(session, command, argv, hint);
     if (!route.is_local()) return route;
   }
   if (session.standalone) [[unlikely]] {
@@ -258,8 +226,8 @@ Route CallRouter::JudgeNotLed(Session& session, const Command& command, Argv arg
       (state_->groups.map_count() != owner.groups.map_count() ||
        owner.groups.paused().Has(partition))) {
     // The partition's shard decides whether a leader can be expected, once both have the same cluster map.
-    state_->copy_reads.RetryAt(state_->now().value() + CopyReads::kPatienceUs);
-    return Route::Parked(WaitCause::kLeader);
+    return state_->ended_waits.ParkUntil(WaitCause::kLeader,
+                                         state_->now() + CopyReads::kPatienceUs);
   }
   if (command.Has(kStartsAnywhere) && argv[1] == "0") return {};
   return JudgeElsewhere(session, command, came_us);
@@ -319,8 +287,8 @@ Route CallRouter::JudgeElsewhere(Session& session, const Command& command,
     // A library that was just loaded here may not have reached the node that runs the call yet.
     const int64_t now_us = state_->now().value();
     if (metadata_->has_pending() || now_us < state_->shared().text_kept_at_us + kTextSpreadsUs) {
-      state_->copy_reads.RetryAt(now_us + kTextSpreadsUs / 10);
-      return Route::Parked(WaitCause::kMetadata);
+      return state_->ended_waits.ParkUntil(WaitCause::kMetadata,
+                                           MonoUs(now_us + kTextSpreadsUs / 10));
     }
   }
   const int64_t current_us = state_->Of(partition).copy_reads.current_us(partition);

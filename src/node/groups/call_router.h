@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "command/cluster/cluster_router.h"
+#include "node/groups/available_router.h"
 #include "node/groups/refused_rounds.h"
 #include "node/groups/shard_calls.h"
 #include "node/shard/shard_metadata.h"
@@ -24,10 +25,11 @@ class CallRouter final : public ClusterRouter {
   // A partition has come from the shard of `other`.
   void TakeRefusedRounds(const CallRouter& other) {
     refused_.Merge(other.refused_);
-    available_refused_.Merge(other.available_refused_);
+    available_.TakeRefusedRounds(other.available_);
   }
 
-  ShardAvailable& available() { return state_->available; }
+  AvailableRouter& available() { return available_; }
+  void RunAvailable(CommandContext& context) { state_->available.Run(context); }
 
   // What the session has chosen, or else the directives. Links between nodes and clients of
   // standalone-port read at the leader unless that is kNearest.
@@ -88,10 +90,6 @@ class CallRouter final : public ClusterRouter {
   bool IsRoundRefused(const Session& link, PartitionId partition) const;
   // If the command will be sent again, refuses the rest of its round too.
   void NoteRefused(const Session& session);
-  // As ShardAvailable::Judge.
-  Route JudgeAvailable(Session& session, const Command& command, Argv argv, const KeyRef& hint);
-  // Returns `route`, that of a call on available keys, unless the call's round has to be sent again.
-  Route JudgeAvailableRound(const Session& session, const Command& command, Route route);
 
   // --- call_router_former_leads.cc. The Judge functions return a local route if the call may run.
   Route JudgeWholeNode(Session& session, const Command& command, Argv argv,
@@ -107,10 +105,9 @@ class CallRouter final : public ClusterRouter {
   CopyApplier* applier_;
   Peers<CallRouter> peers_{state_, this};
   RefusedRounds refused_;
-  RefusedRounds available_refused_;  // apart, because available keys do not wait for strong ones
-  RefusedRounds stamped_;            // those that have written here since a term last ended
+  RefusedRounds stamped_;  // those that have written here since a term last ended
   std::string redirect_;
-  StaleLinks stale_links_;
+  AvailableRouter available_{state_};
 };
 
 // For AvailableNode: runs a command on available keys, at the shard of its context.

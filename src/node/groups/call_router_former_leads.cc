@@ -80,7 +80,8 @@ Route CallRouter::JudgeWholeNode(Session& session, const Command& command, Argv 
     if (route.is_local() && state_->shard().exclusive() && state_->available.Flushes(db))
       route = FlushAvailable(session, db);
   }
-  if (route.kind == Route::Kind::kParked) state_->copy_reads.RetryAt(now_us + kLookAgainUs);
+  if (route.kind == Route::Kind::kParked)
+    state_->ended_waits.EndBy({route.cause}, MonoUs(now_us + kLookAgainUs));
   // A local command is routed again once all shards are borrowed.
   if (route.kind == Route::Kind::kParked || (route.is_local() && !state_->shard().exclusive())) {
     client.waits_since_us = since_us;
@@ -158,8 +159,7 @@ Route CallRouter::FlushAvailable(Session& session, std::optional<DbIndex> db) {
   client.flushed_slots =
       state_->available.Flush(db, is_flushed, client.flushed_slots, session.write_copies);
   if (client.flushed_slots == kSlotCount) return {};
-  state_->copy_reads.RetryAt(state_->now().value() + kPauseUs);
-  return Route::Parked(WaitCause::kAvailable);
+  return state_->ended_waits.ParkUntil(WaitCause::kAvailable, state_->now() + kPauseUs);
 }
 
 }  // namespace torc::cluster

@@ -18,13 +18,13 @@ uint64_t ClientRun::End(bool is_told) {
   if (state_->shared().reads_by_lease != reads_by_lease)
     state_->shared().reads_by_lease = reads_by_lease;
   if (replies.touched().list().empty() && metadata_->unawaited_count() == 0 &&
-      !state_->available.awaits())
+      !state_->available.waits().awaits())
     return 0;
   size_t missing = replies.CountAwaited() + metadata_->unawaited_count();
-  missing += state_->available.CountAwaited();
+  missing += state_->available.waits().CountAwaited();
   if (missing == 0) return 0;
   const GroupWait wait{state_->index(), replies.tickets().Open(static_cast<uint32_t>(missing))};
-  state_->available.Hold(wait);
+  state_->available.waits().Hold(wait);
   replies.Hold(wait);
   metadata_->Await(wait);
   return wait.ticket | CommitWaits::kTicketBit;
@@ -32,11 +32,11 @@ uint64_t ClientRun::End(bool is_told) {
 
 void ClientRun::Drop() {
   state_->replies.touched().Clear();
-  state_->available.Exchange({});
+  state_->available.waits().set_awaited({});
 }
 
 void ClientRun::EndBorrow() {
-  state_->available.EndBorrow();
+  state_->available.waits().EndBorrow();
   state_->replies.touched().EraseIf(
       [this](PartitionId partition) { return &state_->Of(partition) != state_; });
   state_->ForEachHeld([](ShardState& shard) {
@@ -50,8 +50,7 @@ ClientRun::PutAside::PutAside(ClientRun* run) : state_(run == nullptr ? nullptr 
   // These stay in place as well: the client's earlier replies are about to be held for them.
   touched_ = state_->replies.touched().list();
   wanted_ = state_->replies.wanted();
-  awaited_ = state_->available.Exchange({});
-  state_->available.Exchange(awaited_);
+  awaited_ = state_->available.waits().awaited();
   state_->ForEachHeld([this](ShardState& shard) {
     UndoLog& undo = *shard.keyspace().undo().log();
     if (!undo.empty()) images_.emplace_back(&shard.keyspace(), std::exchange(undo, {}));
@@ -65,7 +64,7 @@ ClientRun::PutAside::~PutAside() {
     *keyspace->undo().log() = std::move(images);
   }
   state_->replies.Want(wanted_);
-  state_->available.Exchange(awaited_);
+  state_->available.waits().set_awaited(std::move(awaited_));
   // The resumed command's reply must wait for what it reads.
   for (const PartitionId partition : touched_) {
     if (state_->Holds(partition)) state_->replies.touched().Add(partition);

@@ -42,7 +42,7 @@ class ClientRun {
     std::vector<std::pair<Keyspace*, UndoLog>> images_;
     std::vector<PartitionId> touched_;
     WriteCopies wanted_ = WriteCopies::kMost;
-    std::vector<ShardAvailable::Awaited> awaited_;
+    std::vector<AvailableWaits::Awaited> awaited_;
   };
 
  private:

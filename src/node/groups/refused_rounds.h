@@ -12,11 +12,15 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <string_view>
 #include <utility>
 
 #include "command/session/session.h"
 
 namespace torc::cluster {
+
+inline constexpr std::string_view kBehindRefused =
+    "TRYAGAIN a command before this one belongs to another node";
 
 class RefusedRounds {
  public:

@@ -26,6 +26,7 @@ void ShardGroups::Join(const std::vector<ShardGroups*>& shards) {
   const auto join = [&](const auto& part_of) { part_of(*this)->peers().Join(all(part_of)); };
   join([](ShardGroups& shard) { return &shard.metadata_; });
   join([](ShardGroups& shard) { return &shard.router_; });
+  join([](ShardGroups& shard) { return &shard.router_.available(); });
   join([](ShardGroups& shard) { return &shard.cluster_; });
   join([](ShardGroups& shard) { return &shard.reads_; });
   join([](ShardGroups& shard) { return &shard.thread_moves_; });
@@ -55,18 +56,15 @@ bool ShardGroups::BeginTurn(bool has_cold_news) {
 }
 
 WaitCauses ShardGroups::TakeEndedWaits() {
-  if (!state_.groups.paused().empty()) state_.groups.paused().ResumeLate(state_.now());
-  if (state_.copy_reads.waiting()) state_.copy_reads.NoteTime(state_.now().value());
-  using enum WaitCause;
-  WaitCauses ended;
-  // It also has the timer of all waits that look again after a while.
-  if (state_.copy_reads.TakeNews()) ended.Add({kCopies, kLeader, kMemory, kMetadata, kAvailable});
-  if (state_.available.TakeResumed()) ended.Add({kCopies, kAvailable});
-  if (inbox_.TakeMayPublish()) ended.Add({kMessages, kMemory});
-  if (state_.post.window().TakeOpened()) ended.Add({kMemory});
-  if (state_.locks.TakeResumed()) ended.Add({kLock});
+  PausedPartitions& paused = state_.groups.paused();
+  EndedWaits& waits = state_.ended_waits;
+  if (!paused.empty()) paused.ResumeLate(state_.now());
+  if (waits.has_deadline()) waits.NoteTime(state_.now());
+  if (state_.post.window().TakeOpened()) waits.End({WaitCause::kMemory});
+  if (state_.locks.TakeResumed()) waits.End({WaitCause::kLock});
   // Whatever a command waits for here, its partition may now be served elsewhere.
-  return state_.groups.paused().TakeResumed() ? WaitCauses::All() : ended;
+  if (paused.TakeResumed()) waits.End(WaitCauses::All());
+  return waits.Take();
 }
 
 void ShardGroups::Drive() {

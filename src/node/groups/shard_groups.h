@@ -54,8 +54,8 @@ class ShardGroups {
   }
   // When the next turn is due, by ShardGroupsParts::now.
   MonoUs due() const {
-    return std::min(
-        {calls_.due(), thread_moves_.due(), state_.available.due(), upkeep_.due(), reads_.due()});
+    return std::min({calls_.due(), thread_moves_.due(), state_.available.due(), upkeep_.due(),
+                     state_.ended_waits.deadline(), reads_.due()});
   }
 
   // --- The parts

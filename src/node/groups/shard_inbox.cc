@@ -157,9 +157,9 @@ void ShardInbox::HandleForNode(ToShard& message) {
     case ToShard::Kind::kTextFailed:
       return parts_.metadata->EndTexts(message.number, false);
     case ToShard::Kind::kMayWrite:
+      return state_->ended_waits.End({WaitCause::kMemory});
     case ToShard::Kind::kMayPublish:
-      may_publish_ = true;
-      return;
+      return state_->ended_waits.End({WaitCause::kMessages});
     case ToShard::Kind::kSeed:
       awaits_seed_ = true;
       return state_->parts.run_alone([this, seed = message.number] { AdoptSeed(seed); });
@@ -168,7 +168,7 @@ void ShardInbox::HandleForNode(ToShard& message) {
         parts_.calls->link().Receive(NodeId(message.number), bytes);
       return;
     case ToShard::Kind::kFlushDone:
-      return state_->copy_reads.NoteNews();
+      return state_->ended_waits.End({WaitCause::kCopies});
     case ToShard::Kind::kClusterMap:
       return parts_.roles->TakeMap(std::move(*message.cluster_map));
     default:

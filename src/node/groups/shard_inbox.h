@@ -42,8 +42,6 @@ class ShardInbox {
   bool has_work() const { return MayHandleNext() || checkpoint_waits_; }
   // Reads of the disk tier have ended.
   void NoteColdReads() { has_cold_news_ = true; }
-  // Whether other nodes take writes or published messages again. Resets the flag.
-  bool TakeMayPublish() { return std::exchange(may_publish_, false); }
 
   // --- Recovery, before clients connect: committed units and snapshots go into the copies. Called
   // on the first shard, for all shards.
@@ -76,7 +74,6 @@ class ShardInbox {
   bool checkpoint_waits_ = false;  // another shard cannot yet handle its earlier messages
   bool awaits_seed_ = false;       // messages wait until all shards have the cluster's seed
   bool has_cold_news_ = false;
-  bool may_publish_ = false;
 };
 
 }  // namespace torc::cluster

@@ -109,7 +109,7 @@ void ShardRoles::TakeMap(ClusterMap map) {
         partition, EndOfPause(*state_, is_transfer_target ? kKnownTransferTargetUs : kPauseUs));
   });
   state_->copy_reads.SetDistance(state_->map().distance_us);
-  if (state_->copy_reads.waiting()) state_->copy_reads.NoteNews();
+  state_->ended_waits.EndTimed();
   state_->available.NoteClusterMap();
 }
 

@@ -7,14 +7,11 @@
 namespace torc::cluster {
 
 bool CopyFetches::HasFetched(Session& session, const Command& command, Argv argv) {
-  constexpr std::string_view kOfOnePart[] = {"hget",      "hmget",      "hexists", "hstrlen",
-                                             "sismember", "smismember", "zscore",  "zmscore"};
   ClusterSession& client = state_.services().cluster->SessionOf(session);
   if (client.fetch == 0 || client.fetch_command != session.commands) {
     client.fetch = ++last_number_;
     client.fetch_command = session.commands;
-    const bool is_of_part =
-        argv.size() == 3 && std::ranges::count(kOfOnePart, command.full_name) > 0;
+    const bool is_of_part = argv.size() == 3 && command.spec.available.reads_named_parts;
     const std::string_view field = is_of_part ? argv[2] : "";
     for (const CallKey& key : KeysOfCall(command, session.db, argv)) {
       const available::KeyName name = {key.text, key.db.value()};
@@ -32,7 +29,7 @@ void CopyFetches::Ask(std::string scope, Asked asked) {
   if (&owner != &state_) {
     return state_.services().router->Notify(
         owner.index(),
-        [&owner, scope = std::move(scope), asked] { owner.available.fetches_.Ask(scope, asked); });
+        [&owner, scope = std::move(scope), asked] { owner.available.fetches().Ask(scope, asked); });
   }
   available::Coordinator& coordinator = state_.available.vnode().coordinator();
   coordinator.Fetch(std::move(scope));
@@ -46,14 +43,14 @@ void CopyFetches::Release() {
   for (; !asked_.empty() && asked_.front().batch <= fetched; asked_.pop_front()) {
     const Asked asked = asked_.front();
     state_.RunAt(asked.home->index(),
-                 [asked] { asked.home->available.fetches_.NoteAnswered(asked.number); });
+                 [asked] { asked.home->available.fetches().NoteAnswered(asked.number); });
   }
 }
 
 void CopyFetches::NoteAnswered(uint64_t number) {
   if (--missing_[number] > 0) return;
   missing_.erase(number);
-  state_.available.resumes_ = true;
+  state_.ended_waits.End({WaitCause::kCopies});
 }
 
 }  // namespace torc::cluster

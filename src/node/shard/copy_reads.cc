@@ -7,7 +7,7 @@ namespace torc::cluster {
 void CopyReads::SetCurrent(PartitionId partition, int64_t current_us) {
   Copy& copy = copies_[partition.value()];
   copy.current_us = current_us;
-  has_news_ |= current_us > kAgeUnknown;
+  if (current_us > kAgeUnknown) ended_waits_->End(kOfReads);
 }
 
 // Requests a check of the copy, unless the reply to an earlier request will do.
@@ -42,7 +42,7 @@ CopyReads::Verdict CopyReads::Judge(Session& session, const Read& read) {
   const int64_t until_us =
       std::min(read.came_us, copies_[partition].unanswered_since_us) + patience_us_;
   if (read.now_us >= until_us) return Verdict::kPrimary;
-  RetryAt(until_us);
+  ended_waits_->EndBy(kOfReads, MonoUs(until_us));
   return Verdict::kLater;
 }
 
@@ -54,14 +54,8 @@ CopyReads::Verdict CopyReads::Await(const Read& read, int64_t needed_us) {
   if (read.now_us >= std::min(read.came_us, copy.unanswered_since_us) + kLongPatienceUs) {
     return Verdict::kPrimary;
   }
-  RetryAt(read.now_us + kPatienceUs / 4);
+  ended_waits_->EndBy(kOfReads, MonoUs(read.now_us + kPatienceUs / 4));
   return Verdict::kLater;
-}
-
-void CopyReads::NoteTime(int64_t now_us) {
-  if (now_us < retry_at_us_) return;
-  retry_at_us_.reset();
-  has_news_ = true;
 }
 
 }  // namespace torc::cluster

@@ -6,13 +6,12 @@
 // check, about one round trip. If the check gets no reply, the read goes to the leader. Without
 // such reads there are no checks.
 
-#include <algorithm>
 #include <atomic>
 #include <cstdint>
-#include <optional>
 #include <vector>
 
 #include "command/session/session.h"
+#include "node/shard/ended_waits.h"
 #include "node/shared/replica_post.h"
 
 namespace torc::cluster {
@@ -32,10 +31,10 @@ class CopyReads {
     int64_t now_us = 0;
   };
 
-  // `sees_all`: each client sends all its commands over one connection (cluster-forward). Messages
-  // go to `post`, which must outlive the object.
-  CopyReads(size_t partition_count, bool sees_all, ReplicaPost* post)
-      : sees_all_(sees_all), post_(post), copies_(partition_count) {}
+  // `sees_all`: each client sends all its commands over one connection (cluster-forward). `post`
+  // and `ended_waits` must outlive the object.
+  CopyReads(size_t partition_count, bool sees_all, ReplicaPost* post, EndedWaits* ended_waits)
+      : sees_all_(sees_all), post_(post), ended_waits_(ended_waits), copies_(partition_count) {}
 
   // The time as of which this shard's copy of the partition is current. Thread-safe.
   int64_t current_us(PartitionId partition) const { return copies_[partition.value()].current_us; }
@@ -46,17 +45,12 @@ class CopyReads {
   Verdict Judge(Session& session, const Read& read);
   // Decides a read that needs the copy current as of `needed_us`, and may wait kLongPatienceUs.
   Verdict Await(const Read& read, int64_t needed_us);
-  // Has waiting commands retried by this time at the latest.
-  void RetryAt(int64_t at_us) { retry_at_us_ = std::min(retry_at_us_.value_or(at_us), at_us); }
   // Reads wait longer for a check where a round trip may take this long.
   void SetDistance(int64_t distance_us) { patience_us_ = kPatienceUs + 3 * distance_us; }
-  void NoteNews() { has_news_ = true; }
-  bool waiting() const { return retry_at_us_.has_value(); }
-  // Whether waiting reads, on any shard, should be retried. Resets the flag.
-  bool TakeNews() { return std::exchange(has_news_, false); }
-  void NoteTime(int64_t now_us);
 
  private:
+  // A read of a partition that changes hands waits for a fresh copy or for the leader, whichever is first.
+  static constexpr WaitCauses kOfReads = {WaitCause::kCopies, WaitCause::kLeader};
   struct Copy {
     std::atomic<int64_t> current_us = kNoCopy;
     int64_t asked_us = kNoCopy;
@@ -66,10 +60,9 @@ class CopyReads {
 
   bool sees_all_;
   ReplicaPost* post_;
+  EndedWaits* ended_waits_;
   std::vector<Copy> copies_;  // by partition
-  std::optional<int64_t> retry_at_us_;
   int64_t patience_us_ = kPatienceUs;
-  bool has_news_ = false;
 };
 
 }  // namespace torc::cluster

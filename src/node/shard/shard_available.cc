@@ -17,23 +17,9 @@
 namespace torc::cluster {
 namespace {
 
-constexpr std::string_view kMixed =
-    "ERR a command cannot have both available keys and others (cluster-available-prefix)";
-constexpr std::string_view kNotOnTheseKeys =
-    " does not work on available keys, which nodes change without agreement "
-    "(cluster-available-prefix): ";
-constexpr std::string_view kOnlyOneCopy =
-    "its condition would hold for one node's copy only. If that is enough, set "
-    "cluster-available-conditions yes";
-constexpr std::string_view kNotWritten =
-    "MISCONF Available keys cannot be written down just now: see the log of the server";
-constexpr std::string_view kModeChanges = "TRYAGAIN the policy of this key is being changed";
 constexpr int64_t kHeldRetryUs = 2000;
 
-// Whether the command does to each of its keys what it would do to that key alone.
-bool SplitsByKey(const Command& command) {
-  return IsSplitByKey(command) && !command.Is(Fanout::kUsual);
-}
+}  // namespace
 
 std::optional<DbIndex> FlushedBy(const Command& command, DbIndex db) {
   return command.Is(Fanout::kFlushDatabase) ? std::optional(db) : std::nullopt;
@@ -47,7 +33,6 @@ bool SwapsAvailableKeys(const ShardState& state, const Command& command, Argv ar
   });
 }
 
-// Nothing if some keys are strong and some available.
 std::optional<KeyMode> ModeOfCall(const RuleTable& rules, DbIndex db, const Command& command,
                                   Argv argv, const KeyRef& hint) {
   if ((command.spec.keys[0].use & kKeyNotKey) != 0) return KeyMode::kStrong;
@@ -67,27 +52,6 @@ std::optional<KeyMode> ModeOfCall(const RuleTable& rules, DbIndex db, const Comm
   return mode;
 }
 
-bool MayAskOwners(const ShardState& state, const Session& session) {
-  return (session.standalone || (state.parts.crosses_slots && session.tracking == nullptr)) &&
-         session.transaction == nullptr && session.forward_round == 0 && !session.visiting &&
-         !state.map().primaries.empty() && state.map().Has(kFeatureVnodes);
-}
-
-// A read would show what is not written down, and so wait for the disk. A node whose disk fails leads
-// nothing, as long as another can.
-Route SendToPrimary(const ClusterMap& cluster_map, int slot) {
-  const PartitionId partition =
-      PartitionOf(Slot(static_cast<uint16_t>(slot)), cluster_map.partition_count);
-  const uint16_t place = cluster_map.primaries[partition.value()];
-  if (place == ClusterMap::kNobody || cluster_map.nodes[place].myself ||
-      cluster_map.nodes[place].failed) {
-    return Route::RefusedForNow(kNotWritten);
-  }
-  return Route::Redirect(place);
-}
-
-}  // namespace
-
 // What read-copies says is for strong keys: here only a client asks for more than one copy.
 bool ReadsSeveral(const Session& session, const Command& command) {
   const ReadLevel& level = session.reads;
@@ -101,7 +65,7 @@ available::Copies CopiesFor(WriteCopies wanted, const ShardState& state) {
   return wanted == WriteCopies::kAll ? available::Copies::kAll : available::Copies::kMost;
 }
 
-// --- Whether a call runs here
+// --- Which keys they are
 
 bool ShardAvailable::AreAllStrong(DbIndex db, const Command& command, Argv argv) const {
   if (command.Flushes()) return !Flushes(FlushedBy(command, db));
@@ -137,119 +101,8 @@ bool ShardAvailable::IsIdempotent(const Command& command, Argv argv) const {
                         !cluster_map_.policy->next && !session.forwards;
   if (!is_plain) return nullptr;
   is_used_ = true;
-  if (awaited_.empty() || awaited_[0].at != this) Await({this});
+  waits_.AwaitOwn();
   return &values.services();
-}
-
-Route ShardAvailable::Judge(Session& session, const Command& command, Argv argv,
-                            const KeyRef& hint) {
-  const std::optional<KeyMode> mode = ModeOfCall(pools_->rules(), session.db, command, argv, hint);
-  if (mode == KeyMode::kStrong)
-    return command.has_one_key ? Route() : JudgeStrong(session, command, argv);
-  if (!mode) return JudgeAcrossSlots(session, command, argv, true);
-  // A visitor's shard has taken the key for a strong one.
-  if (mode == KeyMode::kChanging || session.visiting) return Route::Refused(kModeChanges);
-  if (session.transaction != nullptr) return Route::Refused(kAvailableInTransaction);
-  const AvailableSpec* const how = state_.parts.available->FormOf(command).how;
-  if (how == nullptr)
-    return Refuse(command, std::string(kNotOnTheseKeys).append(WhyNotAvailable(command)));
-  if (!state_.parts.live->available_conditions && IsConditional(*how, argv))
-    return Refuse(command, std::string(kNotOnTheseKeys).append(kOnlyOneCopy));
-  if (cluster_map_.primaries.empty()) return Route::RefusedForNow(errors::kClusterDown);
-  if (!cluster_map_.Has(kFeatureVnodes) && IncrementsReal(*how, argv))
-    return Refuse(command, " works on available keys once all nodes run this release");
-  Route route = SlotOfCall(command, argv, hint, &session.slot)
-                    ? JudgeAvailable(session, command, argv)
-                    : JudgeAcrossSlots(session, command, argv, false);
-  if (route.kind == Route::Kind::kAvailable) route = JudgeAtShard(session, command, argv);
-  if (route.kind == Route::Kind::kRefused || route.kind == Route::Kind::kRedirect) {
-    if (session.cluster != nullptr) session.cluster->fetch = 0;
-  }
-  return route;
-}
-
-// The policy may have changed while it was on its way.
-Route ShardAvailable::JudgeVisitor(Session& session, const Command& command, Argv argv,
-                                   const KeyRef& hint) {
-  SlotOfCall(command, argv, hint, &session.slot);
-  vnode().FollowOrders();
-  if (ModeOfCall(vnode_->values().keyspace().pools().rules(), session.db, command, argv, hint) !=
-      KeyMode::kAvailable)
-    return Route::Refused(kModeChanges);
-  return NeedOf(session.db, command, argv) == ColdReads::Need::kUnreadable
-             ? Route::Refused(kUnreadableKeyError)
-             : Route();
-}
-
-Route ShardAvailable::JudgeStrong(const Session& session, const Command& command, Argv argv) {
-  if (command.Has(kRunsQueue) && session.transaction != nullptr) {
-    // The policy may have changed since they were queued.
-    std::vector<std::string_view> views;
-    for (size_t i = 0; i < session.transaction->size(); ++i) {
-      const Argv queued = session.transaction->Args(i, &views);
-      if (!AreAllStrong(session.db, session.transaction->command(i), queued))
-        return Route::Refused(kAvailableInTransaction);
-    }
-  }
-  if (SwapsAvailableKeys(state_, command, argv))
-    return Refuse(command, std::string(kNotOnTheseKeys)
-                               .append("what another node writes meanwhile would stay behind"));
-  if (!command.Flushes()) return {};
-  if (state_.parts.available->is_broken() && Flushes(FlushedBy(command, session.db)))
-    return Route::Refused(kNotWritten);
-  const bool would_remove_nothing = command.Is(Fanout::kFlushDatabase) &&
-                                    pools_->rules().Find(session.db, "").is_available() &&
-                                    !MayRemoveKeys();
-  if (!would_remove_nothing) return {};
-  return Refuse(command,
-                " removes available keys only with cluster-available-removable yes: CLUSTER "
-                "SCANAVAILABLE lists them");
-}
-
-Route ShardAvailable::Refuse(const Command& command, std::string_view why) {
-  refusal_ = "ERR ";
-  for (const char c : command.full_name) refusal_ += c == '|' ? ' ' : ToUpper(c);
-  return Route::Refused(refusal_ += why);
-}
-
-Route ShardAvailable::JudgeAvailable(Session& session, const Command& command, Argv argv) {
-  const int slot = session.slot;
-  if (state_.parts.available->is_broken()) return SendToPrimary(cluster_map_, slot);
-  const bool reads_several = ReadsSeveral(session, command);
-  // The node that a command is forwarded to would not know how many copies are wanted.
-  const auto owner = reads_several && state_.parts.forwards ? std::nullopt : OwnerElsewhere(slot);
-  if (!owner)
-    return reads_several && !fetches_.HasFetched(session, command, argv)
-               ? Route::Parked(WaitCause::kCopies)
-               : JudgeMemory(command);
-  // A forwarded read would not be tracked.
-  const bool is_tracked = session.tracking != nullptr && command.Has(kReadonly) &&
-                          command.spec.group != torc::Group::kCluster &&
-                          MayAskOwners(state_, session);
-  return is_tracked ? Route{.kind = Route::Kind::kCoordinated} : Route::Redirect(*owner);
-}
-
-Route ShardAvailable::JudgeAcrossSlots(Session& session, const Command& command, Argv argv,
-                                       bool is_mixed) {
-  // An MSET of strong keys is all or nothing.
-  if (!SplitsByKey(command) || !MayAskOwners(state_, session) ||
-      (is_mixed && command.Has(kDenyOom)))
-    return Route::Refused(is_mixed ? kMixed : errors::kCrossSlot);
-  if (!is_mixed && state_.parts.available->is_broken()) return Route::Refused(kNotWritten);
-  const bool reads_several = ReadsSeveral(session, command);
-  if (is_mixed)
-    return reads_several ? Route::Refused(kMixed) : Route{.kind = Route::Kind::kCoordinated};
-  if (reads_several && !fetches_.HasFetched(session, command, argv))
-    return Route::Parked(WaitCause::kCopies);
-  const ShardState& first = state_.Of(state_.PartitionOfSlot(session.slot));
-  const auto is_elsewhere = [&](const CallKey& key) {
-    const int slot = KeySlot(key.text).value();
-    return &state_.Of(state_.PartitionOfSlot(slot)) != &first ||
-           (!reads_several && OwnerElsewhere(slot).has_value());
-  };
-  const bool splits = first.available.moving_ >= 0 ||
-                      std::ranges::any_of(KeysOfCall(command, session.db, argv), is_elsewhere);
-  return splits ? Route{.kind = Route::Kind::kCoordinated} : JudgeMemory(command);
 }
 
 // The dispatcher leaves that to the shard of the key's partition, and counts on others to make room.
@@ -265,8 +118,7 @@ Route ShardAvailable::JudgeMemory(const Command& command) {
   // The window is also full while strong writes lack a majority, for which these do not wait.
   const bool is_held = state_.shared().window.bytes_max == 0;
   if (!is_held) return {.kind = Route::Kind::kAvailable};
-  state_.copy_reads.RetryAt(state_.now().value() + kHeldRetryUs);
-  return Route::Parked(WaitCause::kMemory);
+  return state_.ended_waits.ParkUntil(WaitCause::kMemory, state_.now() + kHeldRetryUs);
 }
 
 ColdReads::Need ShardAvailable::NeedOf(DbIndex db, const Command& command, Argv argv) {
@@ -278,23 +130,6 @@ ColdReads::Need ShardAvailable::NeedOf(DbIndex db, const Command& command, Argv 
     return ColdReads::Need::kWait;
   return vnode_->tier() == nullptr ? ColdReads::Need::kNone
                                    : vnode_->tier()->NeedOf(db, command, argv);
-}
-
-Route ShardAvailable::JudgeAtShard(const Session& session, const Command& command, Argv argv) {
-  const PartitionId partition = state_.PartitionOfSlot(session.slot);
-  ShardAvailable& owner = state_.Of(partition).available;
-  if (owner.moving_ == partition.value()) return Route::Parked(WaitCause::kAvailable);
-  const ColdReads::Need need =
-      state_.Holds(partition) ? owner.NeedOf(session.db, command, argv) : ColdReads::Need::kNone;
-  if (need == ColdReads::Need::kWait) return Route::Parked(WaitCause::kAvailable);
-  if (need == ColdReads::Need::kUnreadable) return Route::Refused(kUnreadableKeyError);
-  const KeyspaceTier* const tier = state_.keyspace().tier();
-  if (tier == nullptr) return {.kind = Route::Kind::kAvailable};
-  // Only strong keys may be evicted, and that has not been enough.
-  const bool is_full = command.Has(kDenyOom) &&
-                       tier->shared().excess_bytes() > tier->shared().limit_bytes() / 16 &&
-                       !MayRemoveKeys();
-  return is_full ? Route::Refused(errors::kOom) : Route{.kind = Route::Kind::kAvailable};
 }
 
 // One that can be reached. If there is none this node takes the owners' place, until they are back.
@@ -324,7 +159,8 @@ void ShardAvailable::Run(CommandContext& context) {
   values.set_wants_events(HasKeyListeners(state_));
   const uint64_t jobs = values.copier().begun_count();
   KeyEvents events = owner.vnode_->Run(context, copies);
-  Await({&owner, copies, values.copier().begun_count() > jobs ? values.copier().begun_count() : 0});
+  waits_.Await({&owner.waits_, copies,
+                values.copier().begun_count() > jobs ? values.copier().begun_count() : 0});
   if (!values.wants_events()) return;
   TellEvents(values);
   Emit(std::move(events), context.session.id);
@@ -334,7 +170,7 @@ std::string ShardAvailable::Serve(const Step& step) {
   const std::vector<std::string_view> argv = ViewsOf(step.args);
   const Command* const command = CommandOf(*state_.parts.commands, argv);
   if (command == nullptr || !in_use()) return EncodedError(kModeChanges);
-  if (state_.parts.available->is_broken()) return EncodedError(kNotWritten);
+  if (state_.parts.available->is_broken()) return EncodedError(kAvailableNotWritten);
   const WriteCopies copies = step.copies();
   if (command->Flushes()) {
     const auto slot = std::clamp<int64_t>(ParseInt64(argv.back()).value_or(0), 0, kSlotCount);

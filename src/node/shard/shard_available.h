@@ -1,8 +1,7 @@
 #pragma once
 
 // ShardAvailable: a shard's side of the available keys, which any owner serves to its clients. It says
-// which calls are about them and whether they may run on this node, runs them on the vnode of their
-// partition, and keeps what their replies wait for.
+// which keys they are and who owns them, runs calls on the vnode of their partition, and gives that its turns.
 
 #include <array>
 #include <atomic>
@@ -15,8 +14,8 @@
 #include "command/cluster/cluster_interface.h"
 #include "node/available/mode_survey.h"
 #include "node/available/vnode.h"
+#include "node/shard/available_waits.h"
 #include "node/shard/copy_fetches.h"
-#include "node/shard/group_tail.h"
 #include "node/wire/call_message.h"
 
 namespace torc::cluster {
@@ -26,17 +25,12 @@ class ShardState;
 inline constexpr std::string_view kAvailableInTransaction =
     "ERR transactions do not work on available keys, which nodes change without agreement "
     "(cluster-available-prefix)";
+inline constexpr std::string_view kAvailableNotWritten =
+    "MISCONF Available keys cannot be written down just now: see the log of the server";
+inline constexpr std::string_view kModeChanges = "TRYAGAIN the policy of this key is being changed";
 
 class ShardAvailable final : public OtherKeys {
  public:
-  // What a reply waits for at one shard.
-  struct Awaited {
-    ShardAvailable* at = nullptr;
-    available::Copies copies = available::Copies::kOne;
-    uint64_t job = 0;  // of its ItemCopier, which comes first; 0: none
-    uint64_t batch = 0;
-  };
-
   // A member of `state`, as the cluster map is.
   ShardAvailable(ShardState* state, const ClusterMap* cluster_map)
       : state_(*state), cluster_map_(*cluster_map) {}
@@ -45,22 +39,20 @@ class ShardAvailable final : public OtherKeys {
   bool in_use() const { return cluster_map_.policy != nullptr; }
   // Once any shard has a policy.
   Vnode& vnode() { return vnode_ != nullptr ? *vnode_ : MakeVnode(); }
+  AvailableWaits& waits() { return waits_; }
+  CopyFetches& fetches() { return fetches_; }
 
-  // --- Whether a call runs here
+  // --- Which keys they are
   // Whether the key is strong, and stays so. Most reads ask.
   bool IsPlainlyStrong(DbIndex db, std::string_view key) const {
     return !in_use() || (!key.empty() && !may_begin_[static_cast<uint8_t>(key[0])]) ||
            (!cluster_map_.policy->next && !pools_->rules().Find(db, key).is_available());
   }
-  // As ClusterInterface::AdmitsRead, for all other keys.
+  // As ClusterRouter::AdmitsRead, for all other keys.
   const Services* AdmitsRead(const Session& session, const Command& command, const KeyRef& key);
-  // As ClusterInterface::RouteOf; local if the call's keys are strong. Else it sets Session::slot.
-  Route Judge(Session& session, const Command& command, Argv argv, const KeyRef& hint);
-  // These two are for a form that another shard has sent.
-  bool MustWait(DbIndex db, const Command& command, Argv argv) {
-    return NeedOf(db, command, argv) == ColdReads::Need::kWait;
-  }
-  Route JudgeVisitor(Session& session, const Command& command, Argv argv, const KeyRef& hint);
+  // Whether a call that runs on this node may, as far as memory goes.
+  Route JudgeMemory(const Command& command);
+  ColdReads::Need NeedOf(DbIndex db, const Command& command, Argv argv);
   bool reads_disk() const {
     return vnode_ != nullptr && vnode_->tier() != nullptr && vnode_->tier()->is_reading();
   }
@@ -89,6 +81,8 @@ class ShardAvailable final : public OtherKeys {
             WriteCopies copies);
   // Whether a flush of that database, or of all, has available keys to remove.
   bool Flushes(std::optional<DbIndex> db) const;
+  // Logs it once if they may not.
+  bool MayRemoveKeys() const;
   // What eviction can free in a partition of this shard.
   size_t EvictableBytesOf(PartitionId partition) const;
   // Looks which partitions the shard leads. Returns by how much that has changed bytes().
@@ -102,9 +96,7 @@ class ShardAvailable final : public OtherKeys {
   // --- Turns (shard_available_turns.cc)
   // True if reads of the disk tier may have ended.
   bool Work() { return vnode_ != nullptr && WorkOn(); }
-  bool has_work() const {
-    return vnode_ != nullptr && (may_release_ || resumes_ || vnode_->has_work());
-  }
+  bool has_work() const { return vnode_ != nullptr && (may_release_ || vnode_->has_work()); }
   MonoUs due() const { return vnode_ == nullptr ? MonoUs(INT64_MAX) : vnode_->due(); }
   bool has_output() const { return vnode_ != nullptr && vnode_->has_output(); }
   // Before and after a turn of the shard's driver.
@@ -112,30 +104,17 @@ class ShardAvailable final : public OtherKeys {
     if (vnode_ != nullptr) vnode_->HandOver();
   }
   void NoteDriven() {
-    may_release_ = (!waits_.empty() || fetches_.has_asked()) &&
-                   vnode_->Kept(available::Copies::kOne) != kept_[0];
+    may_release_ = (!waits_.empty() || fetches_.has_asked()) && waits_.HasKeptMore();
   }
-  // Whether commands that wait should be tried again; tells it once.
-  bool TakeResumed() { return std::exchange(resumes_, false); }
   // With all shards, and also while no key is available.
   void FollowSettings();
-
-  // --- The replies of the commands since the last Hold
-  bool awaits() const { return !awaited_.empty(); }
-  // At how many shards they have to wait.
-  size_t CountAwaited();
-  void Hold(GroupWait wait);
-  // For a command that lets others run in its middle.
-  std::vector<Awaited> Exchange(std::vector<Awaited> awaited) {
-    return std::exchange(awaited_, std::move(awaited));
-  }
-  void EndBorrow();
 
   // --- A move to another shard (node/groups/thread_moves.h)
   // Commands for that partition wait at their clients' shards.
   void set_moving(std::optional<PartitionId> partition) {
     moving_ = partition ? partition->value() : -1;
   }
+  int moving() const { return moving_; }  // the partition; -1: none
   // These two with all shards.
   bool MayGive(PartitionId partition, ShardAvailable* to);
   void Give(PartitionId partition, ShardAvailable* to);
@@ -148,24 +127,12 @@ class ShardAvailable final : public OtherKeys {
   std::optional<ModeSurvey>& survey() { return survey_; }
 
  private:
-  Route JudgeStrong(const Session& session, const Command& command, Argv argv);
-  Route JudgeAvailable(Session& session, const Command& command, Argv argv);
-  Route JudgeAcrossSlots(Session& session, const Command& command, Argv argv, bool is_mixed);
-  // Of a call that runs on this node, if it may.
-  Route JudgeMemory(const Command& command);
-  Route JudgeAtShard(const Session& session, const Command& command, Argv argv);
-  ColdReads::Need NeedOf(DbIndex db, const Command& command, Argv argv);
-  Route Refuse(const Command& command, std::string_view why);
-  // Logs it once if they may not.
-  bool MayRemoveKeys() const;
   void Emit(KeyEvents events, ClientId client);
   // Tells subscribers and tracking clients of expiry, eviction and other nodes' writes.
   void TellEvents(AvailableValues& values);
 
   Vnode& MakeVnode();
   bool WorkOn();
-  void Await(Awaited awaited);
-  void Release();
 
   ShardState& state_;
   const ClusterMap& cluster_map_;
@@ -176,16 +143,11 @@ class ShardAvailable final : public OtherKeys {
   std::vector<uint8_t> is_owned_;      // by partition: whether the node should have a copy
   std::atomic<int> moving_ = -1;
   bool is_used_ = false;
-  std::string refusal_;
+  bool may_release_ = false;
   std::vector<PartitionId> evictable_;  // as of the last Recount
 
-  std::vector<Awaited> awaited_;
-  std::vector<std::pair<Awaited, GroupWait>> waits_;      // for this shard's vnode
-  std::array<uint64_t, available::kCopiesKinds> kept_{};  // when they were last looked at
-  bool may_release_ = false;
-  bool resumes_ = false;
+  AvailableWaits waits_{&state_};
   CopyFetches fetches_{&state_};
-  friend class CopyFetches;
 
   std::atomic<uint64_t> policy_version_ = 0;
   std::optional<ModeSurvey> survey_;
@@ -193,6 +155,12 @@ class ShardAvailable final : public OtherKeys {
 
 // Whether anybody may want the events of available keys. The feed itself always does, for the log.
 bool HasKeyListeners(const ShardState& state);
+// Nothing if some keys are strong and some available.
+std::optional<KeyMode> ModeOfCall(const RuleTable& rules, DbIndex db, const Command& command,
+                                  Argv argv, const KeyRef& hint);
+// The database of a flush; nothing: all.
+std::optional<DbIndex> FlushedBy(const Command& command, DbIndex db);
+bool SwapsAvailableKeys(const ShardState& state, const Command& command, Argv argv);
 bool ReadsSeveral(const Session& session, const Command& command);
 available::Copies CopiesFor(WriteCopies wanted, const ShardState& state);
 

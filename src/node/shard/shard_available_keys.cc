@@ -91,8 +91,8 @@ int ShardAvailable::Flush(std::optional<DbIndex> db,
     }
   }
   for (ShardState* shard : state_.shards())
-    Await({&shard->available, CopiesFor(copies, state_),
-           shard->available.vnode().values().copier().begun_count()});
+    waits_.Await({&shard->available.waits_, CopiesFor(copies, state_),
+                  shard->available.vnode().values().copier().begun_count()});
   return slot;
 }
 

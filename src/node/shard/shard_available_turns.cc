@@ -1,4 +1,5 @@
-// ShardAvailable: the turns of its vnode, and the replies that wait for it.
+// ShardAvailable: the turns of its vnode.
+
 #include "node/shard/shard_available.h"
 #include "node/shard/shard_state.h"
 
@@ -8,6 +9,7 @@ Vnode& ShardAvailable::MakeVnode() {
   Shard& shard = state_.shard();
   vnode_ = &state_.parts.available->VnodeOf(shard.index(), {state_.now(), shard.now()});
   vnode_->FollowOrders();
+  waits_.set_vnode(vnode_);
   vnode_->values().keyspace().pools().workload().ReportTo(&shard.keyspace().pools().workload(),
                                                           Workload::Reads::kByPrefix);
   shard.eviction().set_others(this);
@@ -51,61 +53,15 @@ bool ShardAvailable::WorkOn() {
   values.set_wants_events(HasKeyListeners(state_));
   values.changes().set_on(state_.parts.live->changes_memory_bytes > 0);
   const bool has_news = vnode_->Work({state_.now(), state_.shard().now()});
-  resumes_ |= has_news;
+  if (has_news) state_.ended_waits.End({WaitCause::kCopies, WaitCause::kAvailable});
   constexpr size_t kCountedPerTurn = 1024;
   values.keyspace().pools().Work(kCountedPerTurn);
   TellEvents(values);
   vnode_->MoveStats(&state_.keyspace());
-  Release();
+  may_release_ = false;
+  waits_.Release();
   fetches_.Release();
   return has_news;
-}
-
-// --- Replies
-
-void ShardAvailable::Await(Awaited awaited) {
-  const auto same = std::ranges::find(awaited_, awaited.at, &Awaited::at);
-  if (same == awaited_.end()) return awaited_.push_back(awaited);
-  same->copies = std::max(same->copies, awaited.copies);
-  same->job = std::max(same->job, awaited.job);
-}
-
-size_t ShardAvailable::CountAwaited() {
-  for (Awaited& awaited : awaited_) {
-    Vnode& at = *awaited.at->vnode_;
-    at.MoveStats(&state_.keyspace());
-    if (awaited.job <= at.values().copier().ended_count()) awaited.job = 0;
-    awaited.batch = at.coordinator().batch();
-  }
-  std::erase_if(awaited_, [](const Awaited& awaited) {
-    return awaited.job == 0 && awaited.batch <= awaited.at->vnode_->Kept(awaited.copies);
-  });
-  return awaited_.size();
-}
-
-void ShardAvailable::Hold(GroupWait wait) {
-  for (const Awaited& awaited : awaited_) awaited.at->waits_.emplace_back(awaited, wait);
-  awaited_.clear();
-}
-
-void ShardAvailable::EndBorrow() {
-  std::erase_if(awaited_, [this](const Awaited& awaited) { return awaited.at != this; });
-}
-
-void ShardAvailable::Release() {
-  may_release_ = false;
-  for (size_t i = 0; i < (waits_.empty() ? 1 : kept_.size()); ++i)
-    kept_[i] = vnode_->Kept(static_cast<available::Copies>(i));
-  for (auto& [awaited, wait] : waits_) {
-    if (awaited.job != 0 && awaited.job <= vnode_->values().copier().ended_count())
-      awaited = {this, awaited.copies, 0, vnode_->coordinator().batch()};
-  }
-  std::erase_if(waits_, [this](const auto& held) {
-    const bool is_met =
-        held.first.job == 0 && held.first.batch <= kept_[static_cast<size_t>(held.first.copies)];
-    if (is_met) state_.replies.Met(held.second);
-    return is_met;
-  });
 }
 
 // --- Moves

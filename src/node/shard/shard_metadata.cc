@@ -153,7 +153,7 @@ void ShardMetadata::FollowText(const SharedChange& change, When when) {
 void ShardMetadata::GrantLock(size_t shard, uint64_t ticket) {
   state_->RunAt(shard, [holder = state_->shards()[shard], ticket] {
     holder->metadata_hold.Grant(ticket, holder->now());
-    holder->copy_reads.NoteNews();  // parked commands are tried again
+    holder->ended_waits.End({WaitCause::kMetadata});
   });
 }
 

@@ -115,8 +115,9 @@ class ShardState {
   ReplicaPost post{parts.port, parts.shared_state};
   LocalGroups groups;
   ReplyWaits replies{this, groups.size()};
+  EndedWaits ended_waits;
   PartitionSaver saver{&keyspace(), &copies(), &post};
-  CopyReads copy_reads{groups.size(), parts.forwards, &post};
+  CopyReads copy_reads{groups.size(), parts.forwards, &post, &ended_waits};
   LockTable locks{groups.size(), &keyspace().locks()};
   ShardAvailable available{this, &map()};
   MetadataHold metadata_hold{&post};

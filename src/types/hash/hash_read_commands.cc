@@ -26,7 +26,8 @@ constexpr CommandSpec ReadSpec(std::string_view name, int fields, std::string_vi
           .part = fields > 0 ? 2U : 0U,
           .syntax = syntax,
           .complexity = "O(1)",
-          .summary = summary};
+          .summary = summary,
+          .available = {.reads_named_parts = fields == 1}};
 }
 
 void Hget(CommandContext& context, ArgCursor args) {
@@ -44,7 +45,8 @@ constexpr CommandSpec kHget = {.name = "hget",
                                .part = 2,
                                .syntax = "key field",
                                .complexity = "O(1)",
-                               .summary = "Returns the value of a field."};
+                               .summary = "Returns the value of a field.",
+                               .available = {.reads_named_parts = true}};
 
 void Hmget(CommandContext& context, ArgCursor args) {
   const FoundHash hash = ReadHash(context, context.Key(args.Key()));
@@ -63,7 +65,8 @@ constexpr CommandSpec kHmget = {.name = "hmget",
                                 .part = 2,
                                 .syntax = "key field [field ...]",
                                 .complexity = "O(1) for each field",
-                                .summary = "Returns the values of several fields."};
+                                .summary = "Returns the values of several fields.",
+                                .available = {.reads_named_parts = true}};
 
 [[gnu::flatten]] void Hgetall(CommandContext& context, ArgCursor args) {
   const FoundHash hash = ReadHash(context, context.Key(args.Key()));

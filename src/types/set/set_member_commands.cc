@@ -165,7 +165,8 @@ constexpr CommandSpec kSismember = {.name = "sismember",
                                     .part = 2,
                                     .syntax = "key member",
                                     .complexity = "O(1)",
-                                    .summary = "Returns whether a set has a member."};
+                                    .summary = "Returns whether a set has a member.",
+                                    .available = {.reads_named_parts = true}};
 
 void Smismember(CommandContext& context, ArgCursor args) {
   const FoundSet set = ReadSet(context, context.Key(args.Key()));
@@ -187,7 +188,8 @@ constexpr CommandSpec kSmismember = {
     .part = 2,
     .syntax = "key member [member ...]",
     .complexity = "O(1) for each member",
-    .summary = "Returns for several members whether a set has them."};
+    .summary = "Returns for several members whether a set has them.",
+    .available = {.reads_named_parts = true}};
 
 void Scard(CommandContext& context, ArgCursor args) {
   const FoundSet set = ReadSet(context, context.Key(args.Key()));

@@ -48,7 +48,8 @@ constexpr CommandSpec kZscore = {.name = "zscore",
                                  .keys = {OneKey(1, kKeyReadOnly | kKeyAccess)},
                                  .syntax = "key member",
                                  .complexity = "O(log N)",
-                                 .summary = "Returns the score of a member."};
+                                 .summary = "Returns the score of a member.",
+                                 .available = {.reads_named_parts = true}};
 
 void Zmscore(CommandContext& context, ArgCursor args) {
   const ZsetKey zset = ReadZset(context, context.Key(args.Key()));
@@ -70,7 +71,8 @@ constexpr CommandSpec kZmscore = {.name = "zmscore",
                                   .keys = {OneKey(1, kKeyReadOnly | kKeyAccess)},
                                   .syntax = "key member [member ...]",
                                   .complexity = "O(log N) for each member",
-                                  .summary = "Returns the scores of several members."};
+                                  .summary = "Returns the scores of several members.",
+                                  .available = {.reads_named_parts = true}};
 
 void ReplyRank(CommandContext& context, ArgCursor args, ZsetOrder order) {
   const KeyRef key = context.Key(args.Key());
