@@ -190,11 +190,6 @@ std::optional<NodeId> Bus::NodeAt(const NodeAddress& address) const {
   return state_->NodeAt(address);
 }
 
-uint8_t Bus::PeerVersion(NodeId peer) const {
-  const Peer* const known = state_->FindKnown(peer);
-  return known == nullptr || known->talk == nullptr ? 0 : known->talk->version();
-}
-
 std::optional<uint64_t> Bus::PeerClusterId(NodeId peer) const {
   const Peer* const known = state_->FindKnown(peer);
   return known == nullptr ? std::nullopt : known->cluster_id;

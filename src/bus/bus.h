@@ -219,8 +219,6 @@ class Bus final : public Transport {
   const BusCounters& counters() const override;
   std::vector<BusLink> Links() const override;
 
-  // The version of payloads agreed on with the peer; 0 without a connection.
-  uint8_t PeerVersion(NodeId peer) const;
   // The peer has left the cluster: drops its connections and what waits for it.
   void Forget(NodeId peer);
   // New connections use another context from now on, for a changed certificate.

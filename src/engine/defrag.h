@@ -50,9 +50,6 @@ class Defrag {
   // `hz` times a second.
   void EveryTick();
 
-  // How much of the time it takes now, in percent; 0 while there is nothing to do.
-  int64_t running_percent() const { return running_percent_; }
-
  private:
   // A value that is done in several slices.
   struct LargeValue {

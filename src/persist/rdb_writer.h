@@ -48,7 +48,6 @@ class RdbWriter {
 
   Buffer& out() { return *out_; }
   const RdbWriterOptions& options() const { return options_; }
-  void set_compress(bool compress) { options_.compress = compress; }
 
  private:
   template <typename T>

@@ -71,7 +71,6 @@ class SnapshotProducer final : public SnapshotVisitor {
   bool full() const override { return work_bytes_ >= work_bytes_max_ || !clones_.empty(); }
 
  private:
-  void BeginRecord(DbIndex db, const Entry& entry, RdbWriter& writer);
   bool SaveCloned(size_t bytes_max);
   void SelectDb(DbIndex db, RdbWriter& writer);
 

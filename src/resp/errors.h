@@ -57,10 +57,7 @@ inline constexpr std::string_view kWrongPass =
 inline constexpr std::string_view kNoPasswordSet =
     "ERR AUTH <password> called without any password configured for the default user. Are you sure "
     "your configuration is correct?";
-inline constexpr std::string_view kNoPermKey = "NOPERM No permissions to access a key";
-inline constexpr std::string_view kNoPermChannel = "NOPERM No permissions to access a channel";
 inline constexpr std::string_view kNoProto = "NOPROTO unsupported protocol version";
-inline constexpr std::string_view kMaxClients = "ERR max number of clients reached";
 inline constexpr std::string_view kProtectedMode =
     "DENIED Redis is running in protected mode because protected mode is enabled and no password "
     "is "

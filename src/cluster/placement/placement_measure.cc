@@ -95,14 +95,6 @@ int CopiesMoved(const PlacementTable& before, const PlacementTable& after) {
   return moved;
 }
 
-int PrimariesChanged(const PlacementTable& before, const PlacementTable& after) {
-  int changed = 0;
-  for (int p = 0; p < after.partition_count(); ++p) {
-    if (before.primary(Partition(p)) != after.primary(Partition(p))) ++changed;
-  }
-  return changed;
-}
-
 double CopiesMovedMin(const PlacementPolicy& policy, std::span<const PlacementNode> before,
                       std::span<const PlacementNode> after) {
   const std::vector<PlacementNode> old_nodes = Weighted(before);

@@ -24,8 +24,6 @@ std::vector<NodeLoad> MeasureLoads(const PlacementPolicy& policy,
 
 // Copies that `after` puts on nodes that did not hold them before: what has to be transferred.
 int CopiesMoved(const PlacementTable& before, const PlacementTable& after);
-// Partitions whose primary differs.
-int PrimariesChanged(const PlacementTable& before, const PlacementTable& after);
 // The fewest copies that must move to get from the old fair shares to the new ones: the sum of what
 // nodes gain.
 double CopiesMovedMin(const PlacementPolicy& policy, std::span<const PlacementNode> before,

@@ -50,16 +50,6 @@ NodeId Leaver(std::span<const NodeId> voters, NodeId primary, std::span<const No
   return best;
 }
 
-int CountSource(std::span<const std::pair<NodeId, NodeId>> filling, NodeId source) {
-  return static_cast<int>(std::count_if(filling.begin(), filling.end(),
-                                        [&](const auto& copy) { return copy.first == source; }));
-}
-
-int CountReceiver(std::span<const std::pair<NodeId, NodeId>> filling, NodeId receiver) {
-  return static_cast<int>(std::count_if(filling.begin(), filling.end(),
-                                        [&](const auto& copy) { return copy.second == receiver; }));
-}
-
 }  // namespace
 
 std::optional<PlacementStep> NextStep(std::span<const NodeId> voters, NodeId primary,
@@ -83,41 +73,6 @@ std::optional<PlacementStep> NextStep(std::span<const NodeId> voters, NodeId pri
   }
   if (primary != desired[0]) return PlacementStep{StepKind::kTransferPrimary, desired[0]};
   return std::nullopt;
-}
-
-std::vector<PlannedStep> StepsToStart(std::span<const PartitionVoters> partitions,
-                                      const PlacementTable& desired, const ZoneOfNode& zones,
-                                      std::span<const std::pair<NodeId, NodeId>> filling,
-                                      const MoveLimits& limits) {
-  std::vector<PlannedStep> start;
-  struct Copy {
-    PlannedStep step;
-    NodeId source;
-    size_t voters;
-  };
-  std::vector<Copy> copies;
-  for (const PartitionVoters& state : partitions) {
-    if (state.step_in_flight) continue;
-    const auto step = NextStep(state.voters, state.primary, desired.owners(state.partition), zones);
-    if (!step) continue;
-    if (step->kind == StepKind::kAddVoter) {
-      copies.push_back({{state.partition, *step}, state.primary, state.voters.size()});
-    } else {
-      start.push_back({state.partition, *step});
-    }
-  }
-  std::stable_sort(copies.begin(), copies.end(),
-                   [](const Copy& a, const Copy& b) { return a.voters < b.voters; });
-  std::vector<std::pair<NodeId, NodeId>> busy(filling.begin(), filling.end());
-  for (const Copy& copy : copies) {
-    if (static_cast<int>(busy.size()) >= limits.total) break;
-    const NodeId receiver = copy.step.step.node;
-    if (CountSource(busy, copy.source) >= limits.per_source) continue;
-    if (CountReceiver(busy, receiver) >= limits.per_receiver) continue;
-    busy.emplace_back(copy.source, receiver);
-    start.push_back(copy.step);
-  }
-  return start;
 }
 
 }  // namespace torc::cluster

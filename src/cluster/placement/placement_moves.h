@@ -36,32 +36,4 @@ using ZoneOfNode = std::unordered_map<NodeId, ZoneId>;
 std::optional<PlacementStep> NextStep(std::span<const NodeId> voters, NodeId primary,
                                       std::span<const NodeId> desired, const ZoneOfNode& zones);
 
-struct PartitionVoters {
-  PartitionId partition;
-  std::vector<NodeId> voters;
-  NodeId primary;
-  bool step_in_flight = false;
-};
-
-struct PlannedStep {
-  PartitionId partition;
-  PlacementStep step;
-  bool operator==(const PlannedStep&) const = default;
-};
-
-// Limits on the number of copies in flight at the same time.
-struct MoveLimits {
-  int per_receiver = 4;  // to one node
-  int per_source = 4;    // from one primary
-  int total = 64;
-};
-
-// Returns the steps to start now: at most one per partition, and none where one is in flight. Steps
-// that move no data come first, then those of the partitions with fewest voters. The limits include
-// the copies in flight: `filling` has an entry (primary, receiver) for each.
-std::vector<PlannedStep> StepsToStart(std::span<const PartitionVoters> partitions,
-                                      const PlacementTable& desired, const ZoneOfNode& zones,
-                                      std::span<const std::pair<NodeId, NodeId>> filling,
-                                      const MoveLimits& limits);
-
 }  // namespace torc::cluster

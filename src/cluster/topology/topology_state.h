@@ -84,8 +84,6 @@ class TopologyState {
   uint32_t copies() const { return copies_; }
   // Grows by one with each change of anything here.
   Epoch epoch() const { return epoch_; }
-  // The epoch of the last change of nodes or copies: a placement computed before it is stale.
-  Epoch nodes_epoch() const { return nodes_epoch_; }
   const std::map<NodeId, TopologyNode>& nodes() const { return nodes_; }
   const TopologyNode* Find(NodeId id) const;
   const std::string& placement() const { return placement_; }
@@ -117,7 +115,7 @@ class TopologyState {
   uint32_t partition_count_ = 0;
   uint32_t copies_ = 0;
   Epoch epoch_;
-  Epoch nodes_epoch_;
+  Epoch nodes_epoch_;  // of the last change of nodes or copies: an earlier placement is stale
   std::map<NodeId, TopologyNode> nodes_;
   std::string placement_;
   std::map<std::string, std::string> policies_;

@@ -46,7 +46,6 @@ class FillLeases {
 
   bool empty() const { return records_.empty(); }
   size_t size() const { return records_.size(); }
-  size_t grace_bytes() const { return grace_bytes_; }
 
   // A read has not found the key.
   Miss NoteMiss(DbIndex db, const KeyRef& key, const PoolRule& rule);

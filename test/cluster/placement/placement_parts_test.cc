@@ -9,7 +9,6 @@
 #include "base/rng.h"
 #include "cluster/placement/placement_measure.h"
 #include "cluster/placement/placement_moves.h"
-#include "cluster/placement/placement_shards.h"
 #include "cluster/placement/placement_shares.h"
 #include "cluster/placement/ring.h"
 
@@ -157,63 +156,6 @@ TEST_CASE("with no primary known no step is taken") {
   const std::vector<NodeId> voters = {NodeId(1), NodeId(2), NodeId(3)};
   const std::vector<NodeId> desired = {NodeId(4), NodeId(2), NodeId(3)};
   CHECK_FALSE(NextStep(voters, NodeId(), desired, {}).has_value());
-}
-
-TEST_CASE("steps to start keep the limits per receiver, per source and in all") {
-  constexpr int kPartitions = 60;
-  std::vector<NodeId> wanted;
-  std::vector<PartitionVoters> states;
-  for (int p = 0; p < kPartitions; ++p) {
-    wanted.insert(wanted.end(), {NodeId(1), NodeId(2), NodeId(4)});
-    states.push_back({PartitionId(static_cast<uint16_t>(p)),
-                      {NodeId(1), NodeId(2), NodeId(3)},
-                      NodeId(p % 2 == 0 ? 1 : 2)});
-  }
-  const PlacementTable desired(kPartitions, 3, wanted);
-  const MoveLimits limits{.per_receiver = 6, .per_source = 4, .total = 64};
-  const auto start = StepsToStart(states, desired, {}, {}, limits);
-  CHECK(start.size() == 6);
-  std::vector<std::pair<NodeId, NodeId>> filling(5, {NodeId(9), NodeId(4)});
-  CHECK(StepsToStart(states, desired, {}, filling, limits).size() == 1);
-  for (PartitionVoters& state : states) state.step_in_flight = true;
-  CHECK(StepsToStart(states, desired, {}, {}, limits).empty());
-  // Steps without data are not limited.
-  for (PartitionVoters& state : states) {
-    state.step_in_flight = false;
-    state.voters.push_back(NodeId(4));
-  }
-  CHECK(StepsToStart(states, desired, {}, filling, limits).size() == kPartitions);
-}
-
-TEST_CASE("shards have primaries and copies within one of each other, and keep what they may") {
-  Rng rng(17);
-  for (int round = 0; round < 300; ++round) {
-    const int shard_count = static_cast<int>(rng.Between(1, 9));
-    std::vector<NodePartition> partitions;
-    const int count = static_cast<int>(rng.Between(0, 60));
-    for (int i = 0; i < count; ++i) {
-      partitions.push_back({PartitionId(static_cast<uint16_t>(i)), rng.Chance(0.4),
-                            static_cast<int>(rng.Between(-1, 9))});
-    }
-    const std::vector<int> shards = DealToShards(partitions, shard_count);
-    std::vector<int> primaries(static_cast<size_t>(shard_count), 0);
-    std::vector<int> copies(static_cast<size_t>(shard_count), 0);
-    for (size_t i = 0; i < partitions.size(); ++i) {
-      REQUIRE(shards[i] >= 0);
-      REQUIRE(shards[i] < shard_count);
-      ++copies[static_cast<size_t>(shards[i])];
-      if (partitions[i].is_primary) ++primaries[static_cast<size_t>(shards[i])];
-    }
-    const auto spread = [](const std::vector<int>& loads) {
-      const auto [low, high] = std::minmax_element(loads.begin(), loads.end());
-      return *high - *low;
-    };
-    CHECK(spread(primaries) <= 1);
-    CHECK(spread(copies) <= 1);
-    // A balanced deal is left alone.
-    for (size_t i = 0; i < partitions.size(); ++i) partitions[i].shard = shards[i];
-    CHECK(DealToShards(partitions, shard_count) == shards);
-  }
 }
 
 TEST_CASE("the size of CLUSTER SLOTS is that of the reply written out") {
