@@ -106,6 +106,7 @@ enum CommandTrait : uint32_t {
   kTouchesKeys = 1U << 9,     // it moves their access clocks without reading their values
   kDisturbsAll = 1U << 10,    // it waits for the end of a command that has yielded
   kMayLeaveItems = 1U << 11,  // a blocking command that may wait although its key exists
+  kIsPolled = 1U << 20,  // an admin command that changes nothing, so the audit log leaves it out
   // --- Scripts
   kRunsText = 1U << 12,
   kRunsDigest = 1U << 13,

@@ -20,26 +20,6 @@ namespace {
 constexpr size_t kAuditedArgsMax = 32;
 constexpr size_t kAuditedArgBytesMax = 128;
 
-// Administrative commands that change nothing, which monitoring and replicas send all the time.
-constexpr std::string_view kPolledCommands[] = {"changes", "ft._dump", "lastsave", "replconf",
-                                                "role"};
-constexpr std::string_view kPolledSubcommands[] = {"count-failure-reports",
-                                                   "doctor",
-                                                   "dryrun",
-                                                   "get",
-                                                   "getuser",
-                                                   "graph",
-                                                   "histogram",
-                                                   "history",
-                                                   "latest",
-                                                   "len",
-                                                   "list",
-                                                   "log",
-                                                   "replicas",
-                                                   "slaves",
-                                                   "usage",
-                                                   "users"};
-
 std::atomic<int> g_audited_events = 0;
 
 // Anybody can fail to log in, and must not be able to fill the disk with it.
@@ -78,9 +58,7 @@ void WriteAuditLine(const Services& services, const Session& client, const std::
 bool IsAdministrative(const Command& command, Argv argv) {
   if (!command.Has(kAdmin))
     return command.Has(kWrite) && !command.has_one_key;  // FLUSHALL and its kin
-  if (command.container == nullptr)
-    return std::ranges::count(kPolledCommands, command.spec.name) == 0;
-  return std::ranges::count(kPolledSubcommands, command.spec.name) == 0 ||
+  return !command.Has(kIsPolled) ||
          (command.full_name == "acl|log" && EqualsIgnoreCase(argv.back(), "reset"));
 }
 

@@ -19,7 +19,8 @@ void SetAuditedEvents(int events);
 void AuditFailedLogin(const Services& services, const Session& session, std::string_view user);
 
 inline bool MayBeAudited(const Command& command) {
-  return command.Has(kAdmin) || command.spec.group == Group::kServer || command.advance != nullptr;
+  return command.Has(kAdmin) || command.spec.group == Group::kServer ||
+         command.Is(Fanout::kDeleteMatches);
 }
 
 // A command that MayBeAudited, after it has run.

@@ -83,8 +83,9 @@ void DryRun(CommandContext& context, ArgCursor args) {
   context.reply.Bulk(RefusalText(verdict, *user, *command, call, true));
 }
 constexpr CommandSpec DryRunSpec() {
-  CommandSpec spec = AclSpec("dryrun", AtLeast(4), kAdmin, "username command [arg [arg ...]]",
-                             "O(1)", "Returns whether a user may run a command.");
+  CommandSpec spec =
+      With(kIsPolled, AclSpec("dryrun", AtLeast(4), kAdmin, "username command [arg [arg ...]]",
+                              "O(1)", "Returns whether a user may run a command."));
   spec.since = "7.0.0";
   return spec;
 }
@@ -132,9 +133,10 @@ void Log(CommandContext& context, ArgCursor args) {
   context.reply.Array(entries.size());
   for (const AclLogEntry& entry : entries) ReplyEntry(context, entry);
 }
-constexpr CommandSpec kLog = AclSpec(
-    "log", AtLeast(2), kAdmin, "[count | RESET]", "O(N) with N the number of entries answered",
-    "Returns what was refused lately, and to whom; or forgets it.");
+constexpr CommandSpec kLog =
+    With(kIsPolled, AclSpec("log", AtLeast(2), kAdmin, "[count | RESET]",
+                            "O(N) with N the number of entries answered",
+                            "Returns what was refused lately, and to whom; or forgets it."));
 
 void GenPass(CommandContext& context, ArgCursor args) {
   constexpr int64_t kBitsMax = 4096;

@@ -35,7 +35,8 @@ void Users(CommandContext& context, ArgCursor /*args*/) {
   for (const auto& [name, user] : users) context.reply.Bulk(name);
 }
 constexpr CommandSpec kUsers =
-    AclSpec("users", Exactly(2), kAdmin, "", "O(N) with N the number of users", "Lists the users.");
+    With(kIsPolled, AclSpec("users", Exactly(2), kAdmin, "", "O(N) with N the number of users",
+                            "Lists the users."));
 
 void List(CommandContext& context, ArgCursor /*args*/) {
   const auto& users = context.services.process->access->users.all();
@@ -43,8 +44,8 @@ void List(CommandContext& context, ArgCursor /*args*/) {
   for (const auto& [name, user] : users) context.reply.Bulk("user " + name + " " + user->Rules());
 }
 constexpr CommandSpec kList =
-    AclSpec("list", Exactly(2), kAdmin, "", "O(N) with N the number of users",
-            "Shows all users, each by the rules that make it.");
+    With(kIsPolled, AclSpec("list", Exactly(2), kAdmin, "", "O(N) with N the number of users",
+                            "Shows all users, each by the rules that make it."));
 
 void Usage(CommandContext& context, ArgCursor /*args*/) {
   std::map<const AclUser*, uint64_t> connections;
@@ -74,10 +75,10 @@ void Usage(CommandContext& context, ArgCursor /*args*/) {
     }
   }
 }
-constexpr CommandSpec kUsage =
-    With(Fanout::kUsage,
-         AclSpec("usage", Exactly(2), kAdmin, "", "O(N) with N the number of users and connections",
-                 "Shows each user's connections, commands and bytes."));
+constexpr CommandSpec kUsage = With(
+    Fanout::kUsage, With(kIsPolled, AclSpec("usage", Exactly(2), kAdmin, "",
+                                            "O(N) with N the number of users and connections",
+                                            "Shows each user's connections, commands and bytes.")));
 
 // Redis knows no rules for databases: they are shown where there are any.
 size_t FieldsOf(const AclSelector& selector) {
@@ -124,9 +125,10 @@ void GetUser(CommandContext& context, ArgCursor args) {
 }
 constexpr CommandSpec kGetUser =
     With(kShowsMetadata,
-         AclSpec("getuser", Exactly(3), kAdmin, "username",
-                 "O(N) with N the number of passwords, command rules and patterns of the user",
-                 "Shows what a user is and may do."));
+         With(kIsPolled,
+              AclSpec("getuser", Exactly(3), kAdmin, "username",
+                      "O(N) with N the number of passwords, command rules and patterns of the user",
+                      "Shows what a user is and may do.")));
 
 std::string ChannelsOf(const AclUser& user) {
   std::string channels;

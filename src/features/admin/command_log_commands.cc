@@ -75,6 +75,7 @@ constexpr CommandSpec kSlowlogGet = {
     .complexity = "O(N) with N the number of entries answered",
     .summary = "Returns the newest entries: number, time, microseconds, arguments, client.",
     .tips = "REQUEST_POLICY:ALL_NODES,NONDETERMINISTIC_OUTPUT",
+    .traits = kIsPolled,
     .fanout = Fanout::kNewestEntries};
 
 void SlowlogLen(CommandContext& context, ArgCursor /*args*/) {
@@ -91,6 +92,7 @@ constexpr CommandSpec kSlowlogLen = {
     .complexity = "O(1)",
     .summary = "Returns how many entries there are.",
     .tips = "REQUEST_POLICY:ALL_NODES,RESPONSE_POLICY:AGG_SUM,NONDETERMINISTIC_OUTPUT",
+    .traits = kIsPolled,
     .fanout = Fanout::kAnywhere};
 
 void SlowlogReset(CommandContext& context, ArgCursor /*args*/) {
@@ -146,21 +148,23 @@ void CommandlogGet(CommandContext& context, ArgCursor args) {
   CommandLog* Services::*const log = TakeLog(args);
   if (args.Done(context.reply)) ReplyEntries(context, log, count);
 }
-constexpr CommandSpec kCommandlogGet =
+constexpr CommandSpec kCommandlogGet = With(
+    kIsPolled,
     CommandlogSub("get", Exactly(4), "count <SLOW | LARGE-REQUEST | LARGE-REPLY>",
                   "O(N) with N the number of entries returned",
                   "Returns the newest entries: number, time, microseconds or bytes, arguments, "
                   "client.",
-                  "REQUEST_POLICY:ALL_NODES,NONDETERMINISTIC_OUTPUT");
+                  "REQUEST_POLICY:ALL_NODES,NONDETERMINISTIC_OUTPUT"));
 
 void CommandlogLen(CommandContext& context, ArgCursor args) {
   CommandLog* Services::*const log = TakeLog(args);
   if (args.Done(context.reply)) ReplyLength(context, log);
 }
 constexpr CommandSpec kCommandlogLen =
-    CommandlogSub("len", Exactly(3), "<SLOW | LARGE-REQUEST | LARGE-REPLY>", "O(1)",
-                  "Returns how many entries there are.",
-                  "REQUEST_POLICY:ALL_NODES,RESPONSE_POLICY:AGG_SUM,NONDETERMINISTIC_OUTPUT");
+    With(kIsPolled,
+         CommandlogSub("len", Exactly(3), "<SLOW | LARGE-REQUEST | LARGE-REPLY>", "O(1)",
+                       "Returns how many entries there are.",
+                       "REQUEST_POLICY:ALL_NODES,RESPONSE_POLICY:AGG_SUM,NONDETERMINISTIC_OUTPUT"));
 
 void CommandlogReset(CommandContext& context, ArgCursor args) {
   CommandLog* Services::*const log = TakeLog(args);

@@ -51,16 +51,16 @@ void ConfigGet(CommandContext& context, ArgCursor args) {
   }
 }
 
-constexpr CommandSpec kConfigGet = {
-    .name = "get",
-    .parent = "config",
-    .arity = AtLeast(3),
-    .group = Group::kServer,
-    .since = "2.0.0",
-    .flags = kConfigFlags,
-    .syntax = "parameter [parameter ...]",
-    .complexity = "O(N) with N the number of settings",
-    .summary = "Returns the settings whose names fit the patterns."};
+constexpr CommandSpec kConfigGet = {.name = "get",
+                                    .parent = "config",
+                                    .arity = AtLeast(3),
+                                    .group = Group::kServer,
+                                    .since = "2.0.0",
+                                    .flags = kConfigFlags,
+                                    .syntax = "parameter [parameter ...]",
+                                    .complexity = "O(N) with N the number of settings",
+                                    .summary = "Returns the settings whose names fit the patterns.",
+                                    .traits = kIsPolled};
 
 void ConfigSet(CommandContext& context, ArgCursor args) {
   if (args.remaining() % 2 != 0) {

@@ -313,6 +313,7 @@ constexpr CommandSpec kHotkeysGet = {
     .complexity = "O(K) with K the keys answered",
     .summary = "Returns the keys that took the most time and network.",
     .tips = "NONDETERMINISTIC_OUTPUT,REQUEST_POLICY:SPECIAL,RESPONSE_POLICY:SPECIAL",
+    .traits = kIsPolled,
     .fanout = Fanout::kHotKeys};
 
 // One line a key; names stay out of it where they would break the line.

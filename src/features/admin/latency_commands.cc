@@ -75,6 +75,7 @@ constexpr CommandSpec kLatencyHistogram = {
     .complexity = "O(N) with N the number of commands asked for",
     .summary = "Returns how many calls of a command took up to 1, 2, 4, 8, … microseconds.",
     .tips = kLatencyTips,
+    .traits = kIsPolled,
     .fanout = Fanout::kHistograms};
 
 void LatencyLatest(CommandContext& context, ArgCursor /*args*/) {
@@ -119,7 +120,8 @@ constexpr CommandSpec kLatencyGraph = {.name = "graph",
                                        .syntax = "event",
                                        .complexity = "O(1)",
                                        .summary = "Draws the samples of one slow event.",
-                                       .tips = kLatencyTips};
+                                       .tips = kLatencyTips,
+                                       .traits = kIsPolled};
 
 void LatencyDoctor(CommandContext& context, ArgCursor /*args*/) {
   const LatencyMonitor& monitor = *context.services.process->latency;
@@ -135,7 +137,8 @@ constexpr CommandSpec kLatencyDoctor = {
     .flags = kLatencyFlags,
     .complexity = "O(1)",
     .summary = "Returns what was slow and what may help, in words.",
-    .tips = kLatencyTips};
+    .tips = kLatencyTips,
+    .traits = kIsPolled};
 
 constexpr CommandSpec kLatencyLatest = {.name = "latest",
                                         .parent = "latency",
@@ -145,7 +148,8 @@ constexpr CommandSpec kLatencyLatest = {.name = "latest",
                                         .flags = kLatencyFlags,
                                         .complexity = "O(1)",
                                         .summary = "Returns the newest sample of each slow event.",
-                                        .tips = kLatencyTips};
+                                        .tips = kLatencyTips,
+                                        .traits = kIsPolled};
 
 constexpr CommandSpec kLatencyHistory = {.name = "history",
                                          .parent = "latency",
@@ -156,7 +160,8 @@ constexpr CommandSpec kLatencyHistory = {.name = "history",
                                          .syntax = "event",
                                          .complexity = "O(1)",
                                          .summary = "Returns the samples of one slow event.",
-                                         .tips = kLatencyTips};
+                                         .tips = kLatencyTips,
+                                         .traits = kIsPolled};
 
 void LatencyReset(CommandContext& context, ArgCursor args) {
   LatencyMonitor& monitor = *context.services.process->latency;

@@ -160,7 +160,8 @@ constexpr CommandSpec kModuleList = {
     .flags = kAdmin | kNoScript,
     .complexity = "O(N) with N the number of modules",
     .summary = "Lists Redis's modules whose commands are built in.",
-    .tips = "NONDETERMINISTIC_OUTPUT_ORDER"};
+    .tips = "NONDETERMINISTIC_OUTPUT_ORDER",
+    .traits = kIsPolled};
 
 }  // namespace
 

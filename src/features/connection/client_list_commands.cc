@@ -70,6 +70,7 @@ constexpr CommandSpec kClientList = {
         "Lists the open connections, or those that filters fit. NOT- before a filter's name, as in "
         "NOT-USER, turns it round.",
     .tips = "NONDETERMINISTIC_OUTPUT",
+    .traits = kIsPolled,
     .fanout = Fanout::kJoinLines};
 
 }  // namespace

@@ -104,9 +104,9 @@ void PoolList(CommandContext& context, ArgCursor /*args*/) {
   }
 }
 
-constexpr CommandSpec kPoolList =
-    With(kShowsMetadata, PoolSub("list", Exactly(2), kLoading | kStale, {},
-                                 "Returns each rule as the arguments of POOL SET."));
+constexpr CommandSpec kPoolList = With(
+    kShowsMetadata, With(kIsPolled, PoolSub("list", Exactly(2), kLoading | kStale, {},
+                                            "Returns each rule as the arguments of POOL SET.")));
 
 void PoolLoad(CommandContext& context, ArgCursor args) {
   if (!MayChangePools(context)) return;

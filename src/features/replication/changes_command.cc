@@ -263,6 +263,7 @@ constexpr CommandSpec kChanges = {
         "[WITHAVAILABLE]",
     .complexity = "O(N) with N the bytes of the changes behind the place",
     .summary = "Returns what changed since a place, and where to go on.",
+    .traits = kIsPolled,
     .fanout = Fanout::kOfOneNode};
 
 }  // namespace

@@ -230,7 +230,8 @@ constexpr CommandSpec kReplconf = {
     .since = "3.0.0",
     .flags = kAdmin | kNoScript | kLoading | kStale | kAllowBusy | kSystemCommand | kOwnSession,
     .complexity = "O(1)",
-    .summary = "Tells a primary about a replica. Replicas use it."};
+    .summary = "Tells a primary about a replica. Replicas use it.",
+    .traits = kIsPolled};
 
 void Serve(CommandContext& context, const ReplicationControl::Request& request) {
   ReplicationControl* const replication = context.services.process->replication;

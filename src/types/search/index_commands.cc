@@ -342,6 +342,7 @@ void RegisterIndexCommands(CommandRegistry& registry) {
     CommandSpec spec = SearchSpec(name, arity, flags, syntax, summary);
     spec.complexity = "O(1); keys are indexed and freed in the background";
     if (handler == DropIndex) spec.acl |= kAclDangerous;
+    if (handler == DumpDefinitions) spec.traits |= kIsPolled;
     registry.Add(spec, handler);
   };
   constexpr uint32_t kChanges = kWrite | kNoScript;

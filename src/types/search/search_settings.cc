@@ -93,7 +93,8 @@ void RegisterSearchConfigCommands(CommandRegistry& registry) {
     registry.Add(spec, handler);
   };
   constexpr uint32_t kFlags = kAdmin | kNoScript;
-  add(SearchSpec("get", Exactly(3), kFlags, "pattern", "Returns the options that fit a pattern."),
+  add(With(kIsPolled, SearchSpec("get", Exactly(3), kFlags, "pattern",
+                                 "Returns the options that fit a pattern.")),
       GetSearchConfig);
   add(SearchSpec("set", Exactly(4), kFlags, "option value", "Changes an option on this node."),
       SetSearchConfig);
