@@ -71,6 +71,11 @@ bool ClusterMap::IsLedHere(int slot) const {
   return primary != kNobody && nodes[primary].myself;
 }
 
+uint16_t ClusterMap::OwnPlace() const {
+  const auto own = std::ranges::find_if(nodes, &ClusterNodeView::myself);
+  return own == nodes.end() ? kNobody : static_cast<uint16_t>(own - nodes.begin());
+}
+
 uint16_t ClusterMap::PrimaryOf(PartitionId partition) const {
   if (primaries.empty()) return kNobody;
   const uint16_t primary = primaries[partition.value()];

@@ -106,6 +106,8 @@ struct ClusterMap {
 
   bool Has(const ClusterFeature& feature) const { return version >= feature.since; }
   bool IsLedHere(int slot) const;
+  // The place of this node; kNobody if the map is empty.
+  uint16_t OwnPlace() const;
   // The place of the partition's leader; kNobody if it is unknown, or has failed.
   uint16_t PrimaryOf(PartitionId partition) const;
   bool PrimaryElsewhere(PartitionId partition) const;

@@ -18,11 +18,7 @@ NodeLink* NodeForwarder::LinkFor(const Call& call) {
                        : PrimaryOf(call.hash_slot);
   if (call.goes_to_any_owner && (!call.goes_to_nearest || place == ClusterMap::kNobody)) {
     // If none is left, this node stands in.
-    const std::vector<ClusterNodeView>& nodes = state_.map().nodes;
-    const auto self = std::ranges::find_if(nodes, &ClusterNodeView::myself);
-    place =
-        state_.available.OwnerElsewhere(call.hash_slot)
-            .value_or(self == nodes.end() ? place : static_cast<uint16_t>(self - nodes.begin()));
+    place = state_.available.OwnerElsewhere(call.hash_slot).value_or(state_.map().OwnPlace());
   }
   if (place == ClusterMap::kNobody) return nullptr;
   NodeLink* const link = LinkTo(place, is_shared);

@@ -86,7 +86,7 @@ class CallRouter final : public ClusterRouter {
   // Nothing if the call may run.
   std::optional<Route> JudgeLocks(const Session& session, const Command& command, Argv argv);
   // The route that returns a command to its client's forwarder, which sends it here again.
-  Route SendBack() const;
+  Route SendBack() const { return Route::Redirect(state_->map().OwnPlace()); }
   bool IsRoundRefused(const Session& link, PartitionId partition) const;
   // If the command will be sent again, refuses the rest of its round too.
   void NoteRefused(const Session& session);

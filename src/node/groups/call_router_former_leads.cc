@@ -24,10 +24,11 @@ constexpr std::string_view kFlushUnconfirmed =
 constexpr std::string_view kFlushAfterDrain =
     "ERR This node has just been drained: flush the nodes that lead its slots now";
 
-bool IsDrained(const ClusterMap& cluster_map) {
-  const auto self = std::ranges::find_if(cluster_map.nodes, &ClusterNodeView::myself);
-  return self != cluster_map.nodes.end() && (!self->member || self->status == "draining") &&
-         std::ranges::count(cluster_map.primaries, self - cluster_map.nodes.begin()) == 0;
+bool IsDrained(const ClusterMap& map) {
+  const uint16_t own = map.OwnPlace();
+  return own != ClusterMap::kNobody &&
+         (!map.nodes[own].member || map.nodes[own].status == "draining") &&
+         std::ranges::count(map.primaries, own) == 0;
 }
 
 bool IsFlushCall(const Command& command, Argv argv) {

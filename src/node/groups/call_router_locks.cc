@@ -103,12 +103,6 @@ void CallRouter::NoteRefused(const Session& session) {
   if (session.forward_round != 0 || (session.visiting && is_forwarded)) refused_.Note(session);
 }
 
-Route CallRouter::SendBack() const {
-  const std::vector<ClusterNodeView>& nodes = state_->map().nodes;
-  return Route::Redirect(
-      static_cast<uint16_t>(std::ranges::find_if(nodes, &ClusterNodeView::myself) - nodes.begin()));
-}
-
 bool CallRouter::AwaitsLock(const Command& command, Argv argv) {
   int slot = kNoSlot;
   if (!SlotOfCall(command, argv, {}, &slot)) return false;

@@ -101,16 +101,14 @@ bool ColdReads::AwaitsRows(DbIndex db, PartitionId partition, const WantedRows& 
   constexpr uint64_t kRowsMin = 256;
   constexpr uint64_t kRowsMax = 16'384;
   constexpr size_t kJobsMax = 4;
-  const KeyspaceTier* const holder = HolderOf(db, partition);
-  if (holder == nullptr) return false;
-  const PartitionTable& table = *holder->keyspace().TableOf(db, partition);
-  if (table.cold_counts.keys == 0) return false;
-  const ColdWindows::State state = windows_.StateOf(table.cold->id, wanted);
+  const PartitionTable* const table = ColdTableOf(db, partition);
+  if (table == nullptr) return false;
+  const ColdWindows::State state = windows_.StateOf(table->cold->id, wanted);
   if (state == ColdWindows::State::kRead) return false;
   if (state == ColdWindows::State::kReading || windows_.reading_count() >= kJobsMax) return true;
   auto job = std::make_shared<ColdJob>();
   job->purpose = ColdJob::Purpose::kWalk;
-  job->place = {db, partition, table.cold->id};
+  job->place = {db, partition, table->cold->id};
   job->needs_values = wanted.with_values;
   job->first_hash = wanted.position << kColdPositionShift;
   job->rows_goal = std::clamp(wanted.count, kRowsMin, kRowsMax);
@@ -120,11 +118,16 @@ bool ColdReads::AwaitsRows(DbIndex db, PartitionId partition, const WantedRows& 
 }
 
 bool ColdReads::LacksRows(DbIndex db, PartitionId partition, uint64_t position) const {
+  const PartitionTable* const table = ColdTableOf(db, partition);
+  return table != nullptr &&
+         windows_.StateOf(table->cold->id, {.position = position}) != ColdWindows::State::kRead;
+}
+
+const PartitionTable* ColdReads::ColdTableOf(DbIndex db, PartitionId partition) const {
   const KeyspaceTier* const holder = HolderOf(db, partition);
-  if (holder == nullptr) return false;
-  const PartitionTable& table = *holder->keyspace().TableOf(db, partition);
-  return table.cold_counts.keys > 0 &&
-         windows_.StateOf(table.cold->id, {.position = position}) != ColdWindows::State::kRead;
+  if (holder == nullptr) return nullptr;
+  const PartitionTable* const table = holder->keyspace().TableOf(db, partition);
+  return table->cold_counts.keys == 0 ? nullptr : table;
 }
 
 void ColdReads::VoidJobs() {

@@ -110,6 +110,8 @@ class ColdReads {
   std::shared_ptr<ColdJob> JobOfTable(ColdJob::Purpose purpose, DbIndex db, PartitionId partition);
   // The keyspace's or its twin's, whichever has rows there; null if none has.
   KeyspaceTier* HolderOf(DbIndex db, PartitionId partition) const;
+  // Null if none of its keys is on disk.
+  const PartitionTable* ColdTableOf(DbIndex db, PartitionId partition) const;
   // Null if another table has taken its place.
   PartitionTable* TableAt(const ColdPlace& place) const;
   void Age();
