@@ -82,7 +82,7 @@ std::string_view EndpointFor(const ClusterNodeView& node, const Session& client,
 void WriteMoved(int slot, const ClusterNodeView& node, const Session& client, EndpointType type,
                 std::string* out);
 
-// As one node sees it, at one moment.
+// The cluster as one node sees it, at one moment.
 struct ClusterMap {
   static constexpr uint16_t kNobody = UINT16_MAX;
 

@@ -63,7 +63,7 @@ struct RemoteWatches {
 class ScriptCalls;
 
 struct ClusterSession {
-  // Those since the last WAIT, or WAITAOF.
+  // A client's writes since its last WAIT, or WAITAOF.
   struct Writes {
     std::vector<bool> partitions{};
     std::optional<int64_t> unconfirmed_since_us{};

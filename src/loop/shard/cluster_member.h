@@ -51,7 +51,7 @@ class ClusterMember {
   cluster::ShardGroups& groups(size_t shard) { return *groups_[shard]; }
   cluster::ShardPort& port(size_t shard) { return ports_[shard]; }
   cluster::AvailableNode& available() { return available_; }
-  // Any thread.
+  // Thread-safe.
   const cluster::SharedNodeState& shared_state() const { return shared_state_; }
 
  private:

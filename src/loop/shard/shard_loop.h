@@ -150,7 +150,7 @@ class ShardLoop final : public ConnectionOwner, public BusyHost {
   // A turn within a command that takes long, of this shard or of one that has borrowed it; on the thread
   // that runs the command.
   void TurnWithin();
-  // In place of BeginTurn, while `serves_busy`.
+  // Replaces BeginTurn while `serves_busy`.
   void BeginBusyTurn();
   // Wakes the commands that any shard has parked for these causes, and serves blocked clients.
   void WakeEverywhere(WaitCauses causes);

@@ -19,15 +19,15 @@ class AvailableRouter {
   // A partition has come from the shard of `other`.
   void TakeRefusedRounds(const AvailableRouter& other) { refused_.Merge(other.refused_); }
 
-  // As ClusterRouter's, for a key that is not plainly strong.
+  // ClusterRouter::AdmitsRead for a key that is not plainly strong.
   const Services* AdmitsRead(const Session& session, const KeyRef& key, const Command* unobserved) {
     return unobserved == nullptr || (session.forward_round != 0 && refused_.Has(session))
                ? nullptr
                : keys_.AdmitsRead(session, *unobserved, key);
   }
-  // Local if the call's keys are strong. Else it sets Session::slot.
+  // Returns a local route if the call's keys are strong. Otherwise it sets Session::slot.
   Route Judge(Session& session, const Command& command, Argv argv, const KeyRef& hint);
-  // For a form that another shard has sent.
+  // Routes a command's form for available keys, which another shard has sent.
   Route JudgeVisitor(Session& session, const Command& command, Argv argv, const KeyRef& hint) {
     return JudgeRound(session, command, JudgeSentForm(session, command, argv, hint));
   }

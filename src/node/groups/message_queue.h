@@ -37,7 +37,7 @@ class MessageQueue {
     MonoUs end;
   };
   Slice BeginSlice();
-  // After a message of this kind.
+  // Whether the slice ends after a message of this kind.
   bool IsOver(Slice slice, ToShard::Kind kind) const;
   void EndSlice(Slice slice);
 

@@ -60,7 +60,7 @@ class ShardInbox {
   void Handle(ToShard& message);
   void HandleForNode(ToShard& message);  // for a message that concerns no partition
   void Commit(PartitionId partition, UnitNumber number);
-  // These two run with all shards borrowed.
+  // BeginCheckpoint and AdoptSeed run with all shards borrowed.
   void BeginCheckpoint();
   void AdoptSeed(uint64_t seed);
   std::vector<Keyspace*> AllKeyspaces() const;

@@ -10,7 +10,7 @@ namespace torc::cluster {
 namespace {
 
 constexpr int64_t kThreadMoveRetryUs = 1'000;
-// For each step, beside two round trips.
+// The time limit of each step, to which two round trips are added.
 constexpr int64_t kThreadMoveStepUs = 50'000;
 constexpr size_t kReclaimedBeforeMove = 1000;
 

@@ -38,7 +38,7 @@ class ThreadMoves {
   void Add(PartitionId partition, size_t to);
   // Call it before anything else pauses or resumes the partition.
   void GiveUp(PartitionId partition);
-  // Between commands.
+  // Advances the first move. Call it between commands.
   void Work() {
     if (!moves_.empty()) [[unlikely]]
       WorkOn();
@@ -50,7 +50,7 @@ class ThreadMoves {
     PartitionId partition;
     size_t to = 0;
   };
-  // Of the first move.
+  // The progress of the first move.
   struct Attempt {
     MonoUs try_at{0};
     MonoUs until{INT64_MAX};

@@ -12,10 +12,10 @@
 namespace torc::cluster {
 namespace {
 
-// Of one stretch.
+// The size of one compared range.
 constexpr size_t kComparedKeysGoal = 1500;
 constexpr size_t kComparedBytesGoal = size_t{512} << 10;
-// Of one leading shard.
+// The rate at which one leading shard compares.
 constexpr uint64_t kComparedKeysPerS = 50'000;
 constexpr uint64_t kComparedBytesPerS = uint64_t{8} << 20;
 // A comparison wakes its group, so a partition without keys takes part only in one of so many passes.
@@ -48,7 +48,7 @@ bool CopyComparer::TakeUse() {
   return is_used;
 }
 
-// Between passes.
+// Whether the comparer pauses between two passes.
 bool CopyComparer::Rests(MonoUs now) {
   if (TakeUse()) used_at_ = now;
   return pass_count_ > 0 && used_at_ <= *pass_began_at_ && now >= used_at_ + kUnusedAfterUs &&

@@ -64,7 +64,7 @@ class LocalReads {
   void OnApply(const ToShard& message) {
     if (unapplied_.HasLogged(message.partition)) unapplied_.OnApply(message, &ages_, state_->now());
   }
-  // Before the units leave the tail.
+  // Call it before the committed units leave the tail.
   void OnCommitted(PartitionId partition, UnitNumber number) {
     if (ages_.is_kept()) NoteAges(partition, number);
   }

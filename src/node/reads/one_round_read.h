@@ -16,12 +16,12 @@ class OneRoundRead {
  public:
   static bool Covers(const LocalReads& reads, const Session& client, const Command& command);
 
-  // The same for the client's queue.
+  // Whether one round can answer the client's whole MULTI queue.
   static bool CoversQueue(const LocalReads& reads, const Session& client);
 
   // For a command that it Covers. `reads` and `args` must outlive it.
   OneRoundRead(LocalReads* reads, TxnId id, const Session& client, const Words* args);
-  // Likewise, for the commands of a queue.
+  // A command of a MULTI queue.
   struct Queued {
     const Command* command;
     const Words* args;
@@ -35,7 +35,7 @@ class OneRoundRead {
   MonoUs due() const { return due_; }
   // The leases of all rounds, and what the last one would wait for.
   const FillNote& fill_note() const { return fill_note_; }
-  // After kDone: one for each command.
+  // The reply of each command, after kDone.
   Words& replies() { return replies_; }
 
  private:

@@ -32,7 +32,7 @@ class AvailableWaits {
 
   // --- The replies of the commands since the last Hold
   void Await(Awaited awaited);
-  // For a read at this shard.
+  // Makes the reply to a read wait for this shard's earlier writes.
   void AwaitOwn() {
     if (awaited_.empty() || awaited_[0].at != this) Await({this});
   }
@@ -40,7 +40,7 @@ class AvailableWaits {
   // At how many shards they have to wait.
   size_t CountAwaited();
   void Hold(GroupWait wait);
-  // For a command that lets others run in its middle.
+  // A command that yields saves and restores what it awaits.
   const std::vector<Awaited>& awaited() const { return awaited_; }
   void set_awaited(std::vector<Awaited> awaited) { awaited_ = std::move(awaited); }
   void EndBorrow();

@@ -42,7 +42,7 @@ class LocalGroups {
   explicit LocalGroups(size_t partition_count)
       : groups_(partition_count), led_terms_(partition_count), paused_(partition_count) {}
 
-  // There is one for each partition of the cluster. Only those of the shard's own are in use.
+  // There is a group for each partition of the cluster. The shard uses only its own partitions'.
   size_t size() const { return groups_.size(); }
   LocalGroup& operator[](PartitionId partition) { return groups_[partition.value()]; }
   const LocalGroup& operator[](PartitionId partition) const { return groups_[partition.value()]; }
@@ -51,10 +51,10 @@ class LocalGroups {
   PausedPartitions& paused() { return paused_; }
   const PausedPartitions& paused() const { return paused_; }
 
-  // --- Those that the shard leads
+  // --- The partitions that the shard leads
   void NoteLead(PartitionId partition, Term term);
   void NoteLost(PartitionId partition);
-  // These two repeat what the groups say, in a few cache lines, for work that concerns all of them.
+  // `led` and TermOf repeat what the groups say, in a few cache lines, for work that concerns all of them.
   const PartitionSet& led() const { return led_; }
   Term TermOf(PartitionId led) const { return led_terms_[led.value()]; }
   // Thread-safe.
@@ -63,7 +63,7 @@ class LocalGroups {
   uint64_t role_changes() const { return role_changes_; }
   void NoteRoleChange() { ++role_changes_; }
 
-  // --- Those with units that are not committed
+  // --- The partitions with units that are not committed
   void NoteProposed(PartitionId partition) {
     if (!std::exchange((*this)[partition].listed, true)) unsettled_.push_back(partition);
   }

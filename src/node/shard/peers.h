@@ -16,10 +16,10 @@ class Peers {
  public:
   // `state` must outlive it.
   Peers(const ShardState* state, Part* own) : state_(state), parts_{own} {}
-  // Those of all shards, by index. Before any shard's first turn.
+  // Sets the parts of all shards, by index. Call it before any shard's first turn.
   void Join(std::vector<Part*> parts) { parts_ = std::move(parts); }
 
-  // That of the shard which has the partition.
+  // The part of the shard that has the partition.
   Part& Of(PartitionId partition) const { return *parts_[state_->Of(partition).index()]; }
   Part& operator[](size_t shard) const { return *parts_[shard]; }
   Part& first() const { return *parts_.front(); }

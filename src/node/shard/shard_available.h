@@ -35,9 +35,9 @@ class ShardAvailable final : public OtherKeys {
   ShardAvailable(ShardState* state, const ClusterMap* cluster_map)
       : state_(*state), cluster_map_(*cluster_map) {}
 
-  // Else all keys are strong, as far as this shard knows.
+  // Whether the shard knows of a policy. Without one all keys are strong.
   bool in_use() const { return cluster_map_.policy != nullptr; }
-  // Once any shard has a policy.
+  // The shard's vnode. Use it only once some shard has a policy.
   Vnode& vnode() { return vnode_ != nullptr ? *vnode_ : MakeVnode(); }
   AvailableWaits& waits() { return waits_; }
   CopyFetches& fetches() { return fetches_; }
@@ -58,13 +58,13 @@ class ShardAvailable final : public OtherKeys {
   }
   bool AreAllStrong(DbIndex db, const Command& command, Argv argv) const;
   bool AreAllAvailable(DbIndex db, const Command& command, Argv argv) const;
-  // Of a call that they accept: whether to run it twice leaves what running it once does.
+  // Whether running a call on available keys twice leaves what running it once does.
   bool IsIdempotent(const Command& command, Argv argv) const;
   // An index into the nodes; nothing if this node serves the slot.
   std::optional<uint16_t> OwnerElsewhere(int slot) const;
 
   // --- Running it
-  // Whether any has run here since the last call.
+  // Whether a call on available keys has run here since the last call.
   bool TakeUsed() { return std::exchange(is_used_, false); }
   // The handler of all forms.
   void Run(CommandContext& context);
@@ -81,7 +81,7 @@ class ShardAvailable final : public OtherKeys {
             WriteCopies copies);
   // Whether a flush of that database, or of all, has available keys to remove.
   bool Flushes(std::optional<DbIndex> db) const;
-  // Logs it once if they may not.
+  // Whether flushes and eviction remove available keys. Logs it once if they do not.
   bool MayRemoveKeys() const;
   // What eviction can free in a partition of this shard.
   size_t EvictableBytesOf(PartitionId partition) const;
@@ -99,14 +99,14 @@ class ShardAvailable final : public OtherKeys {
   bool has_work() const { return vnode_ != nullptr && (may_release_ || vnode_->has_work()); }
   MonoUs due() const { return vnode_ == nullptr ? MonoUs(INT64_MAX) : vnode_->due(); }
   bool has_output() const { return vnode_ != nullptr && vnode_->has_output(); }
-  // Before and after a turn of the shard's driver.
+  // Call HandOver before a turn of the shard's driver, and NoteDriven after it.
   void HandOver() {
     if (vnode_ != nullptr) vnode_->HandOver();
   }
   void NoteDriven() {
     may_release_ = (!waits_.empty() || fetches_.has_asked()) && waits_.HasKeptMore();
   }
-  // With all shards, and also while no key is available.
+  // Applies changed settings, also while no key is available. Needs all shards borrowed.
   void FollowSettings();
 
   // --- A move to another shard (node/groups/thread_moves.h)
@@ -115,13 +115,13 @@ class ShardAvailable final : public OtherKeys {
     moving_ = partition ? partition->value() : -1;
   }
   int moving() const { return moving_; }  // the partition; -1: none
-  // These two with all shards.
+  // MayGive and Give need all shards borrowed.
   bool MayGive(PartitionId partition, ShardAvailable* to);
   void Give(PartitionId partition, ShardAvailable* to);
 
   // --- A change of the policy
   void NoteClusterMap();
-  // Of the last cluster map. Any thread.
+  // The policy's version in the last cluster map. Thread-safe.
   uint64_t policy_version() const { return policy_version_.load(std::memory_order_acquire); }
   // What this shard has still to look at.
   std::optional<ModeSurvey>& survey() { return survey_; }

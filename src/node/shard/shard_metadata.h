@@ -57,7 +57,7 @@ class ShardMetadata {
   std::map<UnitNumber, Pending> pending_;
   MonoUs tidy_at_{INT64_MIN};  // when to prune followed_texts_ next
   bool follows_text_ = false;
-  // Of the first shard.
+  // Only the first shard uses the following.
   std::map<std::string, MonoUs, std::less<>> followed_texts_;  // that other nodes changed recently
   std::string cluster_pools_;                                  // as last heard
   bool has_shared_pool_lines_ = false;

@@ -84,13 +84,13 @@ class ShardState {
   }
 
   // --- All shards of the process
-  // By index. Before any shard's first turn.
+  // Sets the shards, by index. Call it before any shard's first turn.
   void Join(std::vector<ShardState*> shards);
   const std::vector<ShardState*>& shards() const { return shards_; }
   // The shard that owns the partition. Use its state only if it is this shard or is borrowed.
   ShardState& Of(PartitionId partition) const { return *owners_[partition.value()]; }
   LocalGroup& GroupOf(PartitionId partition) const { return Of(partition).groups[partition]; }
-  // Whether that is so.
+  // Whether the partition's shard is this one, or is borrowed by it.
   bool Holds(PartitionId partition) const {
     return &Of(partition) == this || Borrows(Of(partition));
   }
@@ -110,7 +110,7 @@ class ShardState {
   void Own(PartitionId partition);
 
   const ShardGroupsParts parts;
-  // Has no clients, and never expires anything.
+  // The engine shard that holds the copies. It has no clients, and never expires anything.
   const std::unique_ptr<Shard> copy_shard;
   ReplicaPost post{parts.port, parts.shared_state};
   LocalGroups groups;

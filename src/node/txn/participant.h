@@ -32,7 +32,7 @@ class Participant {
   void Receive(CallMessage&& message);
   // Lets requests run that need wait no longer.
   void GrantWaiting();
-  // For LocalGroup::handed_interests.
+  // The partition's interests, encoded for LocalGroup::handed_interests.
   std::string InterestsToHand(PartitionId partition) {
     return interests_.InterestsToHand(partition);
   }

@@ -10,7 +10,7 @@ namespace torc::cluster {
 
 inline constexpr int64_t kWarmCopiesUs = 100'000;
 
-// At that interval.
+// Tells the other copies which keys clients have read. Call it every kWarmCopiesUs.
 void TellReadKeys(ShardState* state);
 // From now on the shard's copies follow what their leaders tell.
 void ServeWarmKeys(CallLink* link);

@@ -20,7 +20,7 @@ struct RelayedEvents {
   bool operator==(const RelayedEvents&) const = default;
 };
 
-// For a node whose clients track keys.
+// Invalidations for a node whose clients track keys.
 struct ChangedKeys {
   static constexpr auto kKind = CallMessage::Kind::kChanged;
   struct Key {
@@ -103,7 +103,7 @@ struct WarmKeys {
 // Keys that count as used for eviction.
 struct TouchedKeys {
   static constexpr auto kKind = CallMessage::Kind::kTouched;
-  // As on the wire. All nodes hash with one seed.
+  // A key as it is on the wire. All nodes hash with one seed.
   struct Key {
     uint64_t hash;
     uint32_t db;
