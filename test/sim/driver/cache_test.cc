@@ -98,6 +98,28 @@ TEST_CASE_FIXTURE(Quiet, "a fenced node leads nothing on a recovery order from b
   }
 }
 
+TEST_CASE_FIXTURE(Quiet, "healing waits for the leases that its node has granted") {
+  Simulation it(1, [](DriverWorld* chosen) {
+    Shape{.machines = 5}(chosen);
+    chosen->options.live.on_quorum_loss = OnQuorumLoss::kBestCopy;
+    chosen->options.live.replace_after_s = 8;
+  });
+  it.Found();
+  const GroupId group(0);
+  const size_t left = LeaderOf(it.world, group).value();
+  for (size_t i = 0; i < it.cluster.size(); ++i) {
+    if (i != left && ReplicaAt(it.world, i, group) != nullptr)
+      it.cluster.Kill(i, DriverCluster::kForGood);
+  }
+  REQUIRE(it.world.RunUntil([&] { return !LeaderOf(it.world, group).has_value(); }));
+  const_cast<Replica*>(ReplicaAt(it.world, left, group))
+      ->Promise(40'000'000, it.world.machines[left].clock.Mono(it.world.now()));
+  it.world.RunFor(35'000'000);
+  CHECK_FALSE(LeaderOf(it.world, group).has_value());
+  it.world.RunFor(15'000'000);
+  CHECK(LeaderOf(it.world, group).has_value());
+}
+
 TEST_CASE_FIXTURE(Quiet, "a topology that has a leader is not offered for recovery") {
   Simulation it(1, [](DriverWorld* chosen) {
     Shape{.partitions = 4, .copies = 1}(chosen);
