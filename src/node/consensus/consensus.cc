@@ -198,6 +198,11 @@ void Consensus::TakeForNode(ToConsensus& message, size_t shard) {
   }
   if (message.kind == ToConsensus::Kind::kLockText) metadata_.lock().Ask(shard);
   if (message.kind == ToConsensus::Kind::kUnlockText) metadata_.lock().GiveBack();
+  if (message.kind == ToConsensus::Kind::kSettings) {
+    context_.settings = context_.shared_state->settings.Get();
+    mover_->memory().LookSoon();
+    context_.AskForTurn();
+  }
 }
 
 // --- What the node wants

@@ -9,6 +9,12 @@
 
 namespace torc::cluster {
 
+// The next tick would be too late for a new maxmemory: writers can fill a small one meanwhile.
+void ShardCluster::NoteSettings() {
+  state_->ShareSettings();
+  state_->post.Send({.kind = ToConsensus::Kind::kSettings});
+}
+
 ClusterSession& ShardCluster::SessionOf(Session& session) {
   return ClusterPartOf(session, state_->parts);
 }

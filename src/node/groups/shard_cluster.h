@@ -20,7 +20,7 @@ class ShardCluster final : public ClusterInterface {
       : state_(state), metadata_(metadata), calls_(calls) {}
   Peers<ShardCluster>& peers() { return peers_; }
 
-  void NoteSettings() override { state_->available.FollowSettings(); }
+  void NoteSettings() override;
   int ListAvailable(DbIndex db, int slot, size_t count_goal,
                     std::vector<std::string>* keys) override;
   void VisitAllAvailable(const std::function<void(const Keyspace&)>& visit) const override {

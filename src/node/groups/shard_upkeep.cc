@@ -8,7 +8,6 @@
 #include "features/cluster/cluster_capacity.h"
 #include "node/memory/memory_account.h"
 #include "node/warming/warm_copies.h"
-#include "store/tier/keyspace_tier.h"
 
 namespace torc::cluster {
 namespace {
@@ -133,24 +132,8 @@ bool ShardUpkeep::Step() {
 }
 
 void ShardUpkeep::EveryTick() {
-  state_->available.FollowSettings();
-  const EngineOptions& options = *state_->parts.options;
-  const KeyspaceTier* const tier = state_->keyspace().tier();
-  const bool has_tier = tier != nullptr;
-  const bool may_evict = state_->shard().eviction().may_evict();
-  state_->shared().settings.Set(
-      {.cluster = *state_->parts.live,
-       .store = {.types = state_->parts.types,
-                 .keyspace = options.keyspace,
-                 .clock = ClockKindOf(options.eviction.policy),
-                 .databases = DatabasesOfNode(options.command),
-                 .tier = has_tier ? &tier->shared() : nullptr,
-                 .memory_limit_bytes = MemoryLimitBytes(options)},
-       .memory_limit_bytes = MemoryLimitBytes(options),
-       .machine_memory_bytes = options.machine_memory_bytes,
-       .may_evict = may_evict && !has_tier,
-       .disk_limit_bytes = may_evict && has_tier ? tier->shared().limit_bytes() : 0});
-  if (options.pools.table() != nullptr) SetFairShares(*state_);
+  state_->ShareSettings();
+  if (state_->parts.options->pools.table() != nullptr) SetFairShares(*state_);
   const MonoUs now = state_->now();
   if (!state_->map().founded || state_->map().primaries.empty() || now < capacity_at_) return;
   capacity_at_ = now + kCapacityUs;

@@ -74,6 +74,8 @@ class MemoryKeeper {
   void set_idle(bool is_idle) { is_idle_ = is_idle; }
   // Returns true if replicas have output. `may_cut`: logs may be truncated now.
   bool Look(bool may_cut, MonoUs now);
+  // Makes the next Look count, whenever the last one was.
+  void LookSoon() { due_at_ = MonoUs(INT64_MIN); }
   // When Look must be called even without another event; INT64_MAX: never.
   MonoUs due_at() const { return due_at_; }
 

@@ -44,6 +44,26 @@ PartitionId ShardState::PartitionOfSlot(int slot) const {
   return PartitionOf(Slot(static_cast<uint16_t>(slot)), static_cast<int>(groups.size()));
 }
 
+void ShardState::ShareSettings() {
+  available.FollowSettings();
+  const EngineOptions& options = *parts.options;
+  const KeyspaceTier* const tier = keyspace().tier();
+  const bool has_tier = tier != nullptr;
+  const bool may_evict = shard().eviction().may_evict();
+  shared().settings.Set(
+      {.cluster = *parts.live,
+       .store = {.types = parts.types,
+                 .keyspace = options.keyspace,
+                 .clock = ClockKindOf(options.eviction.policy),
+                 .databases = DatabasesOfNode(options.command),
+                 .tier = has_tier ? &tier->shared() : nullptr,
+                 .memory_limit_bytes = MemoryLimitBytes(options)},
+       .memory_limit_bytes = MemoryLimitBytes(options),
+       .machine_memory_bytes = options.machine_memory_bytes,
+       .may_evict = may_evict && !has_tier,
+       .disk_limit_bytes = may_evict && has_tier ? tier->shared().limit_bytes() : 0});
+}
+
 void ShardState::Join(std::vector<ShardState*> shards) {
   shards_ = std::move(shards);
   for (const PartitionId partition : PartitionSet::All(groups.size()))

@@ -82,6 +82,8 @@ class ShardState {
   bool IsDown(PartitionId partition) const {
     return shared().is_down[partition.value()] && !GroupOf(partition).leading;
   }
+  // Gives the other threads the present settings. Needs all shards borrowed.
+  void ShareSettings();
 
   // --- All shards of the process
   // Sets the shards, by index. Call it before any shard's first turn.

@@ -142,6 +142,7 @@ struct ToConsensus {
     kFlush,         // flush
     kFlushed,       // number: of a kFlush; follows its unit; term: 0 if the shard did not flush
     kDigest,        // number: of a ComparedRange; term: this copy's digest
+    kSettings,      // SharedNodeState::settings have changed
   };
   Kind kind{};
   PartitionId partition{};

@@ -274,5 +274,18 @@ TEST_CASE_FIXTURE(Quiet,
   CHECK(it.Ask(0, {"MSET", "a", "v", "b", "v"}).starts_with("CLUSTERDOWN"));
 }
 
+TEST_CASE_FIXTURE(Quiet, "a node shares out its memory as soon as it is given a limit") {
+  Waits it;
+  // Whenever the next tick is due.
+  for (int i = 0; i < 6; ++i) {
+    const bool has_limit = i % 2 == 0;
+    REQUIRE(it.Ask(0, {"CONFIG", "SET", "maxmemory-policy", "allkeys-lru", "maxmemory",
+                       has_limit ? "100mb" : "0"}) == "OK");
+    it.world.RunFor(2'000);
+    CHECK(it.cluster.process(0)->shared_state().rations_keys == has_limit);
+    it.world.RunFor(1'230'000);
+  }
+}
+
 }  // namespace
 }  // namespace torc::cluster::sim
