@@ -126,8 +126,8 @@ bool Unpack(CallMessage&& message, KeyLeaseEnd* call) {
 
 CallMessage Pack(WarmKeys call) {
   CallMessage message{.kind = WarmKeys::kKind, .partition = call.partition};
-  for (auto& [db, keys] : call.databases)
-    message.steps.push_back({.db = db, .args = std::move(keys)});
+  for (auto& database : call.databases)
+    message.steps.push_back({.db = database.db, .args = std::move(database.keys)});
   return message;
 }
 bool Unpack(CallMessage&& message, WarmKeys* call) {
