@@ -66,7 +66,10 @@ MemoryAccount::Verdict MemoryAccount::Look(const Figures& figures, MonoUs now) {
   const bool is_over = all > ceiling_bytes_ - reserve / 6;
   // Waiting frees neither the writers' own buffers nor the shortest log tails. So keys make room for
   // both, to well below the level at which writers wait.
-  const int64_t tails = is_over ? std::min(figures.transit_bytes, LogBytesMin(limit)) : 0;
+  // Nor does it free a longer log that is kept for a copy which is catching up.
+  has_waited_long_ = is_over && (has_waited_long_ || waited_us_ >= kPatienceUs / 4);
+  const int64_t tails_max = has_waited_long_ ? limit / 6 : LogBytesMin(limit);
+  const int64_t tails = is_over ? std::min(figures.transit_bytes, tails_max) : 0;
   int64_t room = std::min(mark - data - overhead, limit - counted - reserve / 3 - tails);
   const int64_t shrunk = std::exchange(last_data_bytes_, data) - data;
   const bool has_shrunk = shrunk > 0;
@@ -74,8 +77,9 @@ MemoryAccount::Verdict MemoryAccount::Look(const Figures& figures, MonoUs now) {
   lacked_bytes_ = -room;
   // While this node was stalled it has asked nobody for room.
   const int64_t passed_us = std::min(now - std::exchange(looked_at_, now), kStallUs);
-  // An election takes longer than eviction, and then there is somebody to ask.
-  waited_us_ += figures.lacks_leaders ? passed_us / 10 : passed_us;
+  // Evictions need a leader, and copies that commit them. Those take longer than eviction itself.
+  const bool is_mending = figures.lacks_leaders || (figures.moves && has_waited_long_);
+  waited_us_ += is_mending ? passed_us / 10 : passed_us;
   if (!is_over || has_shrunk || !figures.is_current) waited_us_ = 0;
   is_stuck_ = is_stuck_ ? room < 0 : waited_us_ >= kPatienceUs;
 

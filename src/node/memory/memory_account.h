@@ -9,7 +9,9 @@
 // minimum of the last seconds, so a burst evicts no key. Keys are evicted to keep keys plus
 // overhead below the 97 % mark, or lower if the reserve for writes in flight needs more than the
 // rest. Log tails get what the reserve leaves, and are truncated before a key is evicted for them.
-// Near maxmemory writers wait, unless waiting has not helped for a second.
+// Near maxmemory writers wait. After a quarter of a second keys also make room for logs that cannot be
+// truncated. Writers are refused once waiting has not helped for a second, or for up to ten while
+// partitions lack a leader or are being copied.
 //
 // Pure: the caller passes in the stats and the time.
 
@@ -90,7 +92,8 @@ class MemoryAccount {
   int64_t unseen_bytes_ = 0;  // demanded, and the data has not shrunk by them
   MonoUs demanded_at_;
   MonoUs looked_at_;
-  int64_t waited_us_ = 0;  // since the data last shrank, or no writer had to wait
+  int64_t waited_us_ = 0;         // since the data last shrank, or no writer had to wait
+  bool has_waited_long_ = false;  // until writers go on again
   bool is_stuck_ = false;
 };
 

@@ -176,6 +176,19 @@ TEST_CASE("writers wait for a second in vain, and then no more until there was r
   CHECK_FALSE(node.Look().is_stuck);
 }
 
+TEST_CASE("keys make room for a log that waiting does not shorten") {
+  FullNode node;
+  node.figures.data_bytes = 850 * kMb;
+  node.figures.transit_bytes = 135 * kMb;
+  const MemoryAccount::Verdict first = node.Look(25);
+  CHECK(first.holds_writers);
+  CHECK(first.room_bytes > 0);
+  for (int i = 0; i < 12; ++i) node.Look(25);
+  CHECK(node.Look(25).room_bytes == -5 * kMb);
+  node.figures.data_bytes -= 5 * kMb;
+  CHECK_FALSE(node.Look(25).holds_writers);
+}
+
 TEST_CASE("writers wait for an election before they are refused, but not for ever") {
   FullNode node;
   node.figures.data_bytes += 50 * kMb;
