@@ -70,7 +70,6 @@ enum class DriverBug : uint8_t {
   kUncommittedReadAnswered,  // one that only reads gives up its locks before what it saw is committed
   // --- A full cache
   kSnapshotTakenForBurst,     // a snapshot that stalls counts as writes in flight
-  kMovedKeysUnweighed,        // a partition that has changed threads counts as overhead
   kUnseenEvictionAskedAgain,  // a node whose copies lag asks for the same room again and again
   // --- Indexes
   kIndexFromCheckpoint,  // the copies' catalog gets the indexes of a checkpoint

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "command/index_control.h"
-#include "node/driver_bug.h"
 #include "store/tier/keyspace_tier.h"
 
 namespace torc::cluster {
@@ -128,7 +127,7 @@ void ThreadMoves::Switch(PartitionId partition, ThreadMoves& target) {
   new_group.committed_index = old_group.committed_index;
   process.indexes->NoteMoved(partition);
   // Both at once: were one held up, the partition would count as overhead, and keys be evicted for it.
-  if (!from.shard().eviction().may_evict() || IsPlanted(DriverBug::kMovedKeysUnweighed)) return;
+  if (!from.shard().eviction().may_evict()) return;
   for (const ThreadMoves* shard : {this, &target})
     shard->parts_.shared_eviction->Weigh(*process.dataset, from.now());
 }

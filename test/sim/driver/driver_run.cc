@@ -172,14 +172,15 @@ DriverResult RunAvailable(uint64_t seed) {
   return result;
 }
 
-// A node misses writes. When it has much of a snapshot, all others are suspended.
-void StallSnapshot(Simulation* it) {
-  it->world.after_turn = [it, has_stalled = false](size_t machine) mutable {
-    const auto much_bytes = static_cast<uint64_t>(it->world.memory_bytes_max / 8);
+// A node misses writes. When it has much of a snapshot, all others are suspended. `is_worst`: the snapshot is
+// large, and they go on about when the node would take its memory for a burst of writes.
+void StallSnapshot(Simulation* it, bool is_worst) {
+  const auto much_bytes = static_cast<uint64_t>(it->world.memory_bytes_max / (is_worst ? 6 : 8));
+  it->world.after_turn = [=, has_stalled = false](size_t machine) mutable {
     if (has_stalled || it->cluster.process(machine)->snapshot_bytes() < much_bytes) return;
     has_stalled = true;
     it->cluster.Tell(machine, "has part of a snapshot, and the others are suspended");
-    const int64_t stall_us = it->world.rng.Between(2'000'000, 4'500'000);
+    const int64_t stall_us = it->world.rng.Between(is_worst ? 3'300'000 : 2'000'000, 4'500'000);
     for (size_t other = 0; other < it->cluster.size(); ++other) {
       if (other != machine && it->cluster.process(other) != nullptr)
         it->cluster.Suspend(other, stall_us);
@@ -196,11 +197,17 @@ DriverResult RunFullCache(uint64_t seed) {
   const bool has_tier = seed % 5 == 0;
   const bool has_checkpoints = seed % 10 == 3;
   const bool stalls_snapshot = seed % 5 == 2;
+  const bool is_worst_stall = seed % 10 == 2;
   const int64_t page_bytes = has_tier ? 600 : 40'000;
   Simulation it(seed, [=](DriverWorld* world) {
     Choose(Workload::kTransactions, world);
     if (world->rng.Chance(0.5)) world->options.live.copy_lease_reads_per_s = 1;
     if (stalls_snapshot) world->options.live.log_memory_bytes = 1;
+    if (is_worst_stall) {
+      world->options.partitions = 4;
+      world->options.copies = 3;
+      world->machines.resize(3);
+    }
     world->has_tier = has_tier;
     world->memory_bytes_max = has_tier ? INT64_MAX / 1024 : kPagesThatFit * page_bytes;
     world->disk_bytes_max = 700'000;
@@ -217,8 +224,8 @@ DriverResult RunFullCache(uint64_t seed) {
   pages.Start(kPagesThatFit * (has_checkpoints ? 14 : 3) / 2);
   jobs.Start();
   it.clients.Start(2, {.across_slots = 0.6, .forwarded = 0.2, .think_us_max = 120'000});
-  if (!has_tier) watch.Start();
-  if (stalls_snapshot) StallSnapshot(&it);
+  if (!has_tier) watch.Start(is_worst_stall ? 90 : 85);
+  if (stalls_snapshot) StallSnapshot(&it, is_worst_stall);
   if (seed % 3 == 0) MoveBetweenThreads(&it);
   faults.Run();
   index_clients.Stop();

@@ -9,13 +9,13 @@
 namespace torc::cluster::sim {
 namespace {
 
-constexpr uint64_t kKeptPercentMin = 85;
 // A partition may be a quarter of the keys, and is there twice while it moves.
 constexpr int64_t kUsedPercentMax = 150;
 
 }  // namespace
 
-void MemoryWatch::Start() {
+void MemoryWatch::Start(uint64_t kept_percent_min) {
+  kept_percent_min_ = kept_percent_min;
   partition_bytes_.resize(static_cast<size_t>(world_->options.partitions));
   // It may be too full from the quick writes that have filled it.
   full_bytes_ = std::min(KeyBytes(), static_cast<uint64_t>(world_->memory_bytes_max / 100 * 93));
@@ -37,7 +37,7 @@ void MemoryWatch::Look() {
   if (is_stopped_) return;
   const uint64_t percent = KeyBytes() * 100 / full_bytes_;
   // With two copies, what fits depends on where they are.
-  if (world_->options.copies == 3 && percent < kKeptPercentMin)
+  if (world_->options.copies == 3 && percent < kept_percent_min_)
     world_->Violate("the cache has evicted too much: " + std::to_string(percent) + " % are left");
   for (size_t i = 0; i < world_->machines.size(); ++i) {
     const DriverProcess* const process = world_->machines[i].process;

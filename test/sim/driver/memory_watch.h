@@ -13,8 +13,8 @@ class MemoryWatch {
  public:
   explicit MemoryWatch(DriverWorld* world) : world_(world) {}
 
-  // The cache is full by now.
-  void Start();
+  // The cache is full by now. With three copies it must keep that much of its keys.
+  void Start(uint64_t kept_percent_min);
   void Stop() { is_stopped_ = true; }
 
  private:
@@ -25,6 +25,7 @@ class MemoryWatch {
   DriverWorld* world_;
   std::vector<uint64_t> partition_bytes_;  // as their leaders have last said
   uint64_t full_bytes_ = 0;
+  uint64_t kept_percent_min_ = 0;
   bool is_stopped_ = false;
 };
 
