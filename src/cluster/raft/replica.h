@@ -90,8 +90,8 @@ class alignas(64) Replica {
   // restarted. A quiescent group has no election timeout, so it depends on this call.
   void PeerLost(NodeId node, MonoUs now);
   // The partition's state at `index` <= committed() is durable, so the log before it may be
-  // compacted.
-  void CheckpointTaken(LogIndex index, MonoUs now, Output* out);
+  // compacted. With Log::kKept only the record is written.
+  void CheckpointTaken(LogIndex index, MonoUs now, Output* out, Log in_memory = Log::kReplaced);
   // Drops from memory the committed entries that all members have; the disk keeps them until the
   // next checkpoint. The driver must be able to send a snapshot instead, and looks up no entry up
   // to `applied` again.

@@ -25,6 +25,11 @@ size_t UnrecordedBytesMax(size_t memory_limit_bytes) {
   return std::min(kUnrecordedBytesMax, memory_limit_bytes / kUnrecordedParts);
 }
 
+// The receiver of a snapshot needs the entries after it. A restart does not, so the record is written anyway.
+Replica::Log LogAfterRecord(const SnapshotSender& sender, GroupId group) {
+  return sender.Pins(group) ? Replica::Log::kKept : Replica::Log::kReplaced;
+}
+
 bool GoesOn(const ProposalTracker& tracker, Term term) {
   return tracker.leading() && tracker.term() == term;
 }
@@ -38,12 +43,11 @@ void LogCompactor::CompactLog(Replica* replica, const SnapshotSender& sender, Mo
   replica->ForgetShared(tracker.whole_index());
   const size_t share_bytes =
       UnrecordedBytesMax(context_->settings.memory_limit_bytes) / context_->trackers.size();
-  if (!sender.Pins(replica->group()) &&
-      tracker.TakeUnrecorded(*replica, std::max(kUnrecordedGroupBytesMin, share_bytes))) {
+  if (tracker.TakeUnrecorded(*replica, std::max(kUnrecordedGroupBytesMin, share_bytes))) {
     // The log on disk still has all of these entries.
     const bool takes_all = PlantedInProtocol().Has(PlantedBug::kCheckpointOfUncommitted);
     replica->CheckpointTaken(takes_all ? replica->log().last_index() : replica->committed(), now,
-                             out);
+                             out, LogAfterRecord(sender, replica->group()));
   }
 }
 
@@ -57,8 +61,9 @@ void LogCompactor::CompactAllLogs(const SnapshotSender& sender, MonoUs now) {
   if (context_->log->position() < all_recorded_at_ + between_bytes) return;
   all_recorded_at_ = context_->log->position();
   for (const auto& [group, replica] : context_->node->groups().replicas()) {
-    if (group == kTopologyGroup || sender.Pins(group)) continue;
-    replica->CheckpointTaken(replica->committed(), now, context_->node->groups().output());
+    if (group == kTopologyGroup) continue;
+    replica->CheckpointTaken(replica->committed(), now, context_->node->groups().output(),
+                             LogAfterRecord(sender, group));
   }
 }
 

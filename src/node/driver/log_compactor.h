@@ -46,8 +46,8 @@ class LogCompactor {
 
   // While a base is asked for, the logs in memory must reach back to where that will begin.
   bool may_compact() const { return checkpoint_.phase != Checkpointing::Phase::kAsked; }
-  // Both drop committed entries from memory when that is due, unless a snapshot transfer needs
-  // them.
+  // Both write checkpoint records when these are due, and drop the entries before them from memory
+  // unless a snapshot transfer needs them.
   void CompactLog(Replica* replica, const SnapshotSender& sender, MonoUs now, Output* out);
   void CompactAllLogs(const SnapshotSender& sender, MonoUs now);
 

@@ -143,6 +143,21 @@ TEST_CASE("what a member lacks behind a state on its way to it stays in the log"
   CHECK(source.log().base_index() == source.checkpoint().index);
 }
 
+TEST_CASE("a checkpoint can be recorded while the log stays in memory") {
+  TinyCluster cluster(3, 0, {.log_entries_kept = 0});
+  const uint64_t primary = cluster.RunUntilAnyPrimary();
+  for (int i = 0; i < 10; ++i) cluster.Propose(primary, "x");
+  Replica& source = cluster.at(primary);
+  const LogIndex base = source.log().base_index();
+  const LogIndex committed = source.committed();
+  source.CheckpointTaken(committed, cluster.now(), cluster.table(primary).output(),
+                         Replica::Log::kKept);
+  cluster.Settle();
+  CHECK(source.log().base_index() == base);
+  cluster.Restart(primary);
+  CHECK(cluster.at(primary).checkpoint().index == committed);
+}
+
 TEST_CASE("a member that is gone, or lacks too much, does not hold the log") {
   for (const bool is_gone : {false, true}) {
     TinyCluster cluster(3, 0, {.log_entries_kept = 0, .log_bytes_kept_max = is_gone ? 1000U : 5U});

@@ -59,6 +59,35 @@ TEST_CASE_FIXTURE(Quiet, "a node that drops its stale copies before it is refill
   CHECK(result.copies_dropped > 0);
 }
 
+// A restart holds all entries after the last checkpoint record in memory.
+TEST_CASE_FIXTURE(Quiet, "a leader writes checkpoint records while it sends a snapshot") {
+  Simulation it(1, [](DriverWorld* chosen) {
+    Shape{.partitions = 1}(chosen);
+    chosen->options.live.log_memory_bytes = 1'000'000;
+    chosen->options.live.move_bytes_per_s = 500;
+  });
+  it.Found();
+  const GroupId group(0);
+  const size_t leader = LeaderOf(it.world, group).value();
+  const size_t lagging = (leader + 1) % it.cluster.size();
+  it.cluster.Kill(lagging, DriverCluster::kForGood);
+  BulkWriter large(&it.world);
+  large.Start(1);
+  it.world.RunFor(3'000'000);
+  large.Stop();
+  it.cluster.Start(lagging);
+  REQUIRE(it.world.RunUntil([&] { return it.cluster.process(lagging)->snapshot_bytes() > 0; }));
+  const Replica& replica = *ReplicaAt(it.world, leader, group);
+  const LogIndex began_at = replica.committed();
+  BulkWriter small(&it.world);
+  small.Start(0);
+  REQUIRE(it.world.RunUntil([&] { return replica.committed() > began_at + 600; }));
+  small.Stop();
+  REQUIRE(it.cluster.process(lagging)->snapshot_bytes() > 0);
+  CHECK(replica.state().recorded > began_at);
+  CHECK(replica.log().base_index() <= began_at);
+}
+
 TEST_CASE_FIXTURE(Quiet, "a node that starts while it is cut off stays fenced") {
   Cache it(OnQuorumLoss::kBestCopy);
   it.cluster.Isolate(it.owner, 25'000'000);
