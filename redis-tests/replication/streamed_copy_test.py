@@ -121,6 +121,22 @@ class StreamedCopyTest(NodesTest):
         await_that(lambda: primary.info()["connected_slaves"] == "0", primary.told)
         self.assertIn("more of its copy waits", primary.told())
 
+    def test_fields_above_that_limit_reach_a_reader_that_is_behind(self):
+        primary = self.without_disk("--client-output-buffer-limit", "replica 1mb 0 0")
+        fill(primary.link, 24)
+        for i in range(12):
+            primary.ask("HSET", f"large:{i}", "field", os.urandom(8 * MB))
+        reader = self.stall_a_copy(primary)
+        reader.settimeout(60)
+        with reader.makefile("rb") as copy:
+            mark = next(line for line in copy if line != b"\n").removeprefix(b"$EOF:").strip()
+            tail = b""
+            while not tail.endswith(mark):
+                primary.ask("PING")  # each turn of the server looks at the limit
+                more = copy.read1(MB)
+                self.assertTrue(more, primary.told() if not more else "")
+                tail = tail[-len(mark):] + more
+
     def test_a_save_ends_the_copy_instead_of_piling_it_up(self):
         primary = self.without_disk()
         fill(primary.link, 40)

@@ -47,7 +47,7 @@ uint64_t SnapshotJob::key_count() const {
 }
 
 size_t SnapshotJob::backlog_bytes() const {
-  size_t bytes = unwritten_bytes_ + gathered_.size();
+  size_t bytes = 0;
   for (const auto& producer : producers_) bytes += producer->pending_bytes();
   return bytes;
 }

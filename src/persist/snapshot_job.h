@@ -77,7 +77,7 @@ class SnapshotJob {
   uint64_t file_bytes() const { return file_bytes_; }
   // So much of it is there already.
   uint64_t written_bytes() const { return written_bytes_; }
-  // Made and not written yet: above all what commands have changed ahead of the walk.
+  // What commands have changed ahead of the walk, and no Step has taken yet.
   size_t backlog_bytes() const;
 
  private:

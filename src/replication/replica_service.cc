@@ -164,8 +164,7 @@ bool ReplicaService::PaceStreamedCopy() {
   if (MonoMs() - streamed_ms_ > parts_.options->timeout_s * kMsPerS) {
     streamed_ms_ = MonoMs();
     Disconnect(*slowest, "it has read nothing of its copy for repl-timeout seconds");
-  } else if (limit_bytes > 0 &&
-             job_->backlog_bytes() > limit_bytes + 2 * SnapshotJob::kUnwrittenBytesMax) {
+  } else if (limit_bytes > 0 && job_->backlog_bytes() > limit_bytes) {
     Disconnect(*slowest, "more of its copy waits than client-output-buffer-limit allows");
   }
   parts_.stream->AwaitMore(parts_.services->keyspace->shard_index());
