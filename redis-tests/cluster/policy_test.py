@@ -11,6 +11,7 @@ import unittest
 import cluster_test
 from cluster_test import ClusterTest
 from cluster_under_test import ReplyError
+from moving_leads import MovingLeads
 from server_under_test import take_flags
 
 
@@ -129,6 +130,29 @@ class OneCopy(ClusterTest):
         self.until(lambda: "may be stopped" in leaving.log(), 30, self.cluster.logs)
         leaving.kill()
         self.check(self.client([staying]), "cart")
+
+
+class DeadOwner(MovingLeads):
+    count = 5
+    lines = ("cluster-partitions 10", "cluster-available-prefix cart:", "cluster-copies 1", "cluster-replace-after 3")
+
+    def test_a_drained_node_stays_until_the_owner_is_back_for_its_hints(self):
+        staying, *_, owner, leaving = self.nodes
+        tag = self.key_of(owner)
+        keys = [f"cart:{{{tag}}}{i}" for i in range(20)]
+        owner.kill()
+        self.until(lambda: b"fail" in leaving.call("CLUSTER", "NODES").replace(b"fail?", b""))
+        for key in keys:
+            leaving.call("SET", key, "kept")
+        leaving.call("CLUSTER", "DRAIN")
+        self.until(lambda: leaving.port not in self.leader_ports(staying).values(), 60, self.cluster.logs)
+        self.assertEqual(leaving.figures("INFO", "available")["available_items"], "20")
+        self.assertNotIn("may be stopped", leaving.log())
+        owner.start()
+        self.until(lambda: "may be stopped" in leaving.log(), 60, self.cluster.logs)
+        leaving.kill()
+        client = self.client([staying])
+        self.assertEqual({client.call("GET", key) for key in keys}, {b"kept"})
 
 
 if __name__ == "__main__":
