@@ -9,6 +9,9 @@
 // node failed is retried too if it has a stamp, as those of standalone-port do: the leader knows
 // whether it ran. For any other write only the client can find that out, so its connection is
 // closed, just as a direct connection to the failed node would have been.
+//
+// While no link to a living leader can be opened, the commands of standalone-port's clients are
+// coordinated instead. Their calls (node/calls/) go round a cut by a third node.
 
 #include <absl/functional/function_ref.h>
 
@@ -28,6 +31,7 @@
 #include "loop/command_batch.h"
 #include "loop/connection.h"
 #include "loop/forward/node_link.h"
+#include "loop/forward/unreached_nodes.h"
 #include "net/timer.h"
 #include "node/groups/shard_groups.h"
 #include "node/link_proof.h"
@@ -93,6 +97,8 @@ class NodeForwarder final : public Forwarder {
   Route RouteLocal(Connection& connection, const Command& command, Route route);
   Route RouteTransaction(Connection& connection, const Command& command, Argv argv, Route route);
   Route RouteWatch(Connection& connection, Argv argv, Route route);
+  // Whether a command for the leader of `slot`, another node, is to be coordinated for lack of a link.
+  bool TakesDetour(const Session& session, const Command& command, Argv argv, int slot);
   // For a command that the leader of its slot, another node, has to run.
   Route Forward(Connection& connection, const Command& command, Argv argv, Route route);
   // The same for a script of a client of standalone-port, which may turn out to need other slots.
@@ -182,6 +188,7 @@ class NodeForwarder final : public Forwarder {
   const cluster::ShardState& state_ = parts_.groups->state();
   Timer retry_;
   StampLanes lanes_;
+  UnreachedNodes unreached_;
   bool retry_due_ = false;
   bool has_urgent_ = false;  // among parked_
   uint64_t seen_roles_ = 0;

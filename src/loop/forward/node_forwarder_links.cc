@@ -5,6 +5,7 @@
 
 #include "base/cluster_version.h"
 #include "base/log.h"
+#include "command/cluster/script_calls.h"
 #include "loop/forward/node_forwarder.h"
 
 namespace torc {
@@ -29,6 +30,20 @@ NodeLink* NodeForwarder::LinkFor(const Call& call) {
   link->holder = call.client;
   (call.use == NodeLink::Use::kBlocks ? calls.blocks : calls.watches) = true;
   return link;
+}
+
+bool NodeForwarder::TakesDetour(const Session& session, const Command& command, Argv argv,
+                                int slot) {
+  const uint16_t place = PrimaryOf(slot);
+  if (!session.standalone || place == ClusterMap::kNobody || !state_.map().Has(kFeatureDetours))
+    return false;
+  const ClusterNodeView& node = state_.map().nodes[place];
+  if (node.failed || !unreached_.Has(node.name, NowNs())) return false;
+  LinkTo(place, /*is_shared=*/true);  // to find out when the node can be reached again
+  const cluster::ShardAvailable& available = state_.available;
+  if (available.in_use() && !available.AreAllStrong(session.db, command, argv)) return false;
+  return command.Has(kRunsQueue) || IsTriedInSlot(session, command) ||
+         parts_.groups->calls().coordinator().RunsAtLeader(command, argv);
 }
 
 NodeLink* NodeForwarder::LinkTo(uint16_t place, bool is_shared) {
@@ -99,7 +114,10 @@ void NodeForwarder::RemoveEnded() {
   std::replace_if(shared_.begin(), shared_.end(), is_done, nullptr);
   std::erase_if(links_, [&](const auto& link) {
     if (!is_done(link.get())) return false;
-    if (!link->serves() && !link->is_dismissed()) Complain(*link);
+    if (!link->serves() && !link->is_dismissed()) {
+      Complain(*link);
+      unreached_.NoteFailure(link->node(), link->began_ns, NowNs());
+    }
     if (link->lane != nullptr) lanes_.GiveBack(link->lane);
     return true;
   });
@@ -120,6 +138,7 @@ void NodeForwarder::EndHopeless() {
     const auto node = std::find_if(nodes.begin(), nodes.end(),
                                    [&](const auto& one) { return one.name == link->node(); });
     if (node == nodes.end() || (node->failed && !node->leaving)) link->End("the node has failed");
+    if (link->serves() && !link->ended()) unreached_.NoteOpen(link->node(), link->began_ns);
     if (link->serves() || link->ended()) continue;
     if (NowNs() - link->began_ns > kConnectNs) link->End("it does not answer");
     any_connects = true;
