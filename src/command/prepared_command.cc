@@ -106,7 +106,7 @@ PreparedCommand Prepare(const Services& services, const Session& session, Argv a
 }
 
 // Pipelines are mostly runs of the same command.
-[[gnu::flatten]] void Prepare(const Services& services, const Session& session,
+[[gnu::flatten]] bool Prepare(const Services& services, const Session& session,
                               const RequestBatch& batch, size_t first,
                               std::span<PreparedCommand> prepared) {
   const RequestBatch::Command* request = batch.commands.data() + first;
@@ -116,15 +116,18 @@ PreparedCommand Prepare(const Services& services, const Session& session, Argv a
   const Dataset* const others = dataset->shards().size() > 1 ? dataset : nullptr;
   Argv before;
   CallShape shape;
+  bool may_yield = false;
   for (PreparedCommand& command : prepared) {
     const Argv argv(args + request->first_arg, request->arg_count);
     ++request;
     if (argv.size() != before.size() || !IsSameName(argv[0], before[0])) {
       shape = ShapeOf(services, session, argv);
       before = argv;
+      may_yield |= !shape.is_plain || shape.command->Has(kMayYield);
     }
     Fill(own, others, session.db, shape, argv, &command);
   }
+  return may_yield;
 }
 
 [[gnu::flatten]] void Prefetch(const Keyspace& keyspace, std::span<PreparedCommand> prepared) {

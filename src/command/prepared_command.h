@@ -29,8 +29,9 @@ struct PreparedCommand {
 const Command* FindCalled(const Services& services, const Session& session, std::string_view name);
 // `services` are those of the shard that has received it.
 PreparedCommand Prepare(const Services& services, const Session& session, Argv argv);
-// The same for the batch's commands from `first` on, as many as `prepared` has room for.
-void Prepare(const Services& services, const Session& session, const RequestBatch& batch,
+// The same for the batch's commands from `first` on, as many as `prepared` has room for. Returns
+// whether one of them may yield, or run a command or script that does.
+bool Prepare(const Services& services, const Session& session, const RequestBatch& batch,
              size_t first, std::span<PreparedCommand> prepared);
 // Brings their keys' entries into the cache, and the fields and members that they name.
 void Prefetch(const Keyspace& keyspace, std::span<PreparedCommand> prepared);

@@ -111,14 +111,11 @@ class BusyHost {
   // A script takes so long that it must have the process to itself: what it touches is not changed
   // by that.
   virtual void StopOthers() {}
-  // Serves what has come meanwhile, on the caller's stack. The gate is `busy`: only commands with
-  // kAllowBusy run.
-  virtual void ServeOthers() = 0;
   // Whether Yield may be called just now.
-  virtual bool may_yield() const { return false; }
-  // Lets others run for one round of the loop, on the caller's stack, within a command that takes
-  // long and whose keys are locked.
-  virtual void Yield() {}
+  virtual bool may_yield() const = 0;
+  // Returns when others have had a turn. The command's keys are locked, or the gate is `busy`: then only
+  // commands with kAllowBusy run.
+  virtual void Yield() = 0;
   // The process is to end: the command should, too.
   virtual bool stop_requested() const = 0;
 };

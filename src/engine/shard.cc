@@ -189,10 +189,11 @@ void Shard::BeginTurn() {
   stats_.track_latency = options_->command.latency_tracking;
 }
 
-void Shard::Prepare(const Session& session, const RequestBatch& batch, size_t first, size_t count,
+bool Shard::Prepare(const Session& session, const RequestBatch& batch, size_t first, size_t count,
                     std::vector<PreparedCommand>* prepared) const {
   if (prepared->size() < first + count) prepared->resize(first + count);
-  torc::Prepare(services_, session, batch, first, std::span(*prepared).subspan(first, count));
+  return torc::Prepare(services_, session, batch, first,
+                       std::span(*prepared).subspan(first, count));
 }
 
 bool Shard::Tick() {

@@ -95,7 +95,7 @@ class Shard {
   UnixMs now() const { return now_; }
   // Looks up these commands of a session's batch. Each has its own place in `prepared`, which grows
   // if need be.
-  void Prepare(const Session& session, const RequestBatch& batch, size_t first, size_t count,
+  bool Prepare(const Session& session, const RequestBatch& batch, size_t first, size_t count,
                std::vector<PreparedCommand>* prepared) const;
   // Not if a database was flushed since they were prepared.
   void Prefetch(std::span<PreparedCommand> prepared) const { torc::Prefetch(keyspace_, prepared); }

@@ -19,9 +19,9 @@ void CommandBatch::ParseNext(Shard& shard, Sizes sizes) {
   while (has_unserved() && std::max(command_count(), works_.size()) < sizes.count_goal) {
     works_.push_back(Parse(serving_[served_++], shard, sizes.commands_max));
   }
-  for (const Work& work : works_) {
-    shard.Prepare(work.connection->session(), requests_, work.first_command, work.command_count,
-                  &prepared_);
+  for (Work& work : works_) {
+    work.may_yield = shard.Prepare(work.connection->session(), requests_, work.first_command,
+                                   work.command_count, &prepared_);
   }
 }
 

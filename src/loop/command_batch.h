@@ -4,8 +4,7 @@
 // together. Parsing, looking up and running go over the whole batch one after another, and the memory
 // that commands would wait for is fetched for many at once.
 //
-// A batch can be interrupted: a command that takes long lets others run on its stack, and they have
-// a batch of their own. What lies behind that command is put back where it came from.
+// A command that yields cuts the batch in two. What lies behind it is put back where it came from.
 
 #include <cstddef>
 #include <span>
@@ -34,6 +33,7 @@ class CommandBatch {
     size_t wire_bytes;  // that the commands, and what was skipped between them, took
     bool broken;        // a protocol error follows
     bool has_more;      // whole commands are left in the input, or more of it was put off
+    bool may_yield = false;
   };
 
   // --- Whose turn it is
@@ -78,14 +78,13 @@ class CommandBatch {
     for (executing_ = 0; executing_ < works_.size(); ++executing_) run();
   }
   const std::vector<Work>& works() const { return works_; }
-  // Moves when a batch within this one ends: no reference to it survives a command.
+  // No reference to it survives a command, which may yield.
   Work& current() { return works_[executing_]; }
   // Of the current work's commands the one at `index`.
   Argv args(const Work& work, size_t index) const {
     return requests_.Args(requests_.commands[work.first_command + index]);
   }
-  // The work's commands, and the words that they count in. They stay where they are while a batch
-  // runs within this one.
+  // The work's commands, and the words that they count in. They stay where they are when it is cut.
   std::span<const RequestBatch::Command> commands(const Work& work) const {
     return std::span(requests_.commands).subspan(work.first_command, work.command_count);
   }
@@ -95,24 +94,21 @@ class CommandBatch {
   const std::string_view* words() const { return requests_.args.data(); }
   size_t command_count() const { return requests_.commands.size(); }
 
-  // --- A current command that takes long
-  // Only what ran before the current work is left; `take` is told of the connections behind it,
-  // whose commands are in their inputs again. Returns the current work.
+  // --- A current command that yields
+  // Moves the current work, with all that was parsed, to `rest`. Only the works before it are left here;
+  // `take` is told of the connections behind it, whose commands are in their inputs again.
   template <typename Take>
-  Work CutAtCurrent(Take&& take) {
-    const Work current = works_[executing_];
-    for (size_t i = executing_ + 1; i < works_.size(); ++i) {
-      works_[i].connection->ParseAgainBehind(0);
-      take(*works_[i].connection);
+  void CutAtCurrent(CommandBatch* rest, Take&& take) {
+    rest->works_.assign(1, current());
+    std::swap(rest->requests_, requests_);
+    std::swap(rest->prepared_, prepared_);
+    for (const Work& work : std::span(works_).subspan(executing_ + 1)) {
+      work.connection->ParseAgainBehind(0);
+      work.connection->input().Settle();
+      take(*work.connection);
     }
     GiveUpUnserved(take);
     works_.resize(executing_);
-    return current;
-  }
-  // It is the only one in hand.
-  void KeepOnly(const Work& current) {
-    works_.assign(1, current);
-    executing_ = 0;
   }
 
   // What a large request fills by itself; null where there is no such, or it takes several.

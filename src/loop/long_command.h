@@ -1,25 +1,52 @@
 #pragma once
 
-// LongCommand: a command that takes so long that others are served within it, by turns of the loop
-// on its own stack: a script, or one over large values, which yields (command/yield/yielder.h).
+// LongCommand: the stack on which a shard runs what may yield: a command over large values
+// (command/yield/yielder.h), or a script. When it does, the loop goes on without it and resumes it once a turn.
 //
-// Its client is the only one in hand meanwhile, and nothing is read from it until the command is
-// done: the arguments lie where they were received, and the reply where it was begun.
+// Nothing is read from its client or sent to it until the command is done: the arguments lie where they
+// were received, and the reply where it was begun.
 
 #include <cstdint>
+#include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "command/session/reply_queue.h"
+#include "command/yield/fiber.h"
 #include "loop/connection.h"
 
 namespace torc {
 
 class LongCommand {
  public:
-  // Whose command it is; null: nobody's of this shard.
+  // --- The stack
+  // Begins `function` there, unless is_paused(). Both return whether it has ended.
+  bool Run(std::function<void()> function) {
+    if (!stack_.has_value()) stack_.emplace(Fiber::kThreadStackBytes);
+    stack_->Begin(std::move(function));
+    return Resume();
+  }
+  bool Resume() {
+    state_ = State::kRunning;
+    const bool has_ended = stack_->Resume();
+    state_ = has_ended ? State::kNone : State::kPaused;
+    return has_ended;
+  }
+  // While is_running().
+  void Pause() {
+    has_yielded_ = true;
+    stack_->Pause();
+  }
+  bool is_running() const { return state_ == State::kRunning; }
+  bool is_paused() const { return state_ == State::kPaused; }
+  // Whether it has paused since the last call: then some commands may be parked until its end.
+  bool TakeYield() { return std::exchange(has_yielded_, false); }
+
+  // --- Its client, from the first pause on
+  // Null also for a request of another shard's client.
   const Connection* client() const { return client_; }
   void Begin(Connection* client) {
     client_ = client;
@@ -40,31 +67,15 @@ class LongCommand {
     return {client, std::exchange(became_ready_, false)};
   }
 
-  // --- Yielding
-  // The command in hand has let others run: who stood back from its keys waits for its end.
-  void NoteYield() { has_yielded_ = true; }
-  bool TakeYield() { return std::exchange(has_yielded_, false); }
-  bool may_yield() const { return !must_finish_; }
-  // What runs while this lives must be done with at once.
-  class MustFinish {
-   public:
-    explicit MustFinish(LongCommand* command)
-        : command_(command), outer_(std::exchange(command->must_finish_, true)) {}
-    ~MustFinish() { command_->must_finish_ = outer_; }
-    MustFinish(const MustFinish&) = delete;
-    MustFinish& operator=(const MustFinish&) = delete;
-
-   private:
-    LongCommand* command_;
-    const bool outer_;
-  };
-
  private:
+  enum class State : uint8_t { kNone, kRunning, kPaused };
+
+  State state_ = State::kNone;
   Connection* client_ = nullptr;
   bool became_ready_ = false;
-  std::vector<std::pair<uint32_t, std::string>> replies_;
   bool has_yielded_ = false;
-  bool must_finish_ = false;
+  std::vector<std::pair<uint32_t, std::string>> replies_;
+  std::optional<Fiber> stack_;  // made when it is first needed
 };
 
 }  // namespace torc

@@ -133,7 +133,6 @@ bool RemoteRequests::IsObservedHere(const RemoteBatch::Request& request) {
 
 bool RemoteRequests::Serve(RemoteBatch& batch) {
   shard_->BeginBatch();
-  const LongCommand::MustFinish must_finish(long_command_);
   const bool observed = AnybodyObserves(shard_->services());
   const Buffer& replies = visitor_.replies.bytes();
   visitor_.replies.bytes().Swap(batch.replies);
@@ -311,8 +310,7 @@ bool RemoteRequests::MakeLate(const RemoteBatch& batch, RemoteBatch::Request& re
 }
 
 bool RemoteRequests::RunNextLate() {
-  // Within a command that yields they wait for its end.
-  if (late_.empty() || shard_->yielding() || running_late_) return false;
+  if (late_.empty()) return false;
   RemoteBatch& batch = *late_.front();
   RemoteBatch::Request& request = *batch.begin();
   // A command of another shard's that has borrowed this one may have locked its keys.

@@ -95,12 +95,8 @@ void EventLoop::EndTurn() {
   state_->arena.Reset();
 }
 
-EventLoop::NestedTurn EventLoop::BeginNestedTurn() const {
-  return state_->arena.mark();
-}
-
-void EventLoop::EndNestedTurn(const NestedTurn& begin) {
-  state_->arena.ResetTo(begin);
+void EventLoop::PinReads(bool pins) {
+  pins ? state_->arena.Pin() : state_->arena.Unpin();
 }
 
 void EventLoop::Post(std::function<void()> work) {

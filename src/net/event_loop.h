@@ -38,11 +38,8 @@ class EventLoop {
   void ReadJointly();
   // What streams read into the loop's arena since the last EndTurn is no longer looked at.
   void EndTurn();
-  // A turn within a turn: RunOnce may be called, and what it brings is done with before
-  // EndNestedTurn.
-  using NestedTurn = ReadArena::Mark;
-  NestedTurn BeginNestedTurn() const;
-  void EndNestedTurn(const NestedTurn& begin);
+  // What they have read so far outlasts each EndTurn, until this is called with false.
+  void PinReads(bool pins);
 
   // Any thread: runs `work` on the loop's thread within one of the next RunOnce, in the order
   // posted.

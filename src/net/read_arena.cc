@@ -1,6 +1,7 @@
 #include "net/read_arena.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "base/check.h"
 #include "base/memory.h"
@@ -32,12 +33,11 @@ void ReadArena::Take(size_t n) {
 }
 
 void ReadArena::Reset() {
-  while (regions_.size() > kKeptRegionsMax) {
+  std::tie(region_, at_) = pinned_;
+  while (regions_.size() > region_ + kKeptRegionsMax) {
     Free(regions_.back());
     regions_.pop_back();
   }
-  region_ = 0;
-  at_ = 0;
 }
 
 }  // namespace torc

@@ -11,6 +11,7 @@
 
 #include <cstddef>
 #include <span>
+#include <utility>
 #include <vector>
 
 namespace torc {
@@ -32,18 +33,10 @@ class ReadArena {
   std::span<char> Offer(size_t bytes_min = kOfferBytesMin);
   // The first n bytes of the last offer hold data now and stay until Reset().
   void Take(size_t n);
-  // The bytes taken so far.
-  struct Mark {
-    size_t region = 0;
-    size_t at = 0;
-  };
-  Mark mark() const { return {region_, at_}; }
-  // Forgets all bytes taken since the mark.
-  void ResetTo(const Mark& mark) {
-    region_ = mark.region;
-    at_ = mark.at;
-  }
-  // Forgets all bytes; keeps a few regions for the next turn.
+  // The bytes taken so far outlast each Reset until Unpin.
+  void Pin() { pinned_ = {region_, at_}; }
+  void Unpin() { pinned_ = {}; }
+  // Forgets all other bytes; keeps a few regions for the next turn.
   void Reset();
   // Bytes the arena holds from the allocator.
   size_t allocated_bytes() const { return regions_.size() * kRegionBytes; }
@@ -56,6 +49,7 @@ class ReadArena {
   std::vector<char*> regions_;
   size_t region_ = 0;  // index of the region offers come from; may be regions_.size()
   size_t at_ = 0;      // its first free byte
+  std::pair<size_t, size_t> pinned_;  // what Reset sets these two to
 };
 
 }  // namespace torc

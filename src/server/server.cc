@@ -226,7 +226,7 @@ Status Server::WatchSignals() {
       Log(LogLevel::kWarning, "Received %s scheduling shutdown...",
           signal_number == SIGTERM ? "SIGTERM" : "SIGINT");
       const auto end = [this] { (void)Shutdown({}).ok(); };  // why not is in the log
-      // Within a command that takes long, whoever turns this loop has all shards.
+      // While a script is slow, the thread that turns this loop has all shards already.
       shard_->gate().busy.empty() ? RunAlone(end) : end();
     });
     if (!watcher.ok()) return watcher.status();

@@ -25,7 +25,6 @@ class Others final : public BusyHost {
   }
   ~Others() { engine_->shard().services().busy_host = nullptr; }
 
-  void ServeOthers() override {}
   bool stop_requested() const override { return stop; }
   bool may_yield() const override { return may; }
   void Yield() override {

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "loop/socket_clients.h"
@@ -17,7 +18,7 @@ namespace {
 struct BatchBench {
   BatchBench() { shard.shard().BeginTurn(); }
   // `input` must stay until the connection has consumed it.
-  Connection* Add(uint64_t id, const std::string& input) {
+  Connection* Add(uint64_t id, std::string_view input) {
     Connection* const connection = sockets.AddTo(clients, id);
     connection->input().Add(input);
     return connection;
@@ -153,7 +154,7 @@ TEST_CASE("a request too large for one block is parsed in parts, and again if it
   CHECK(bench.ArgsOfBatch() == std::vector<std::string>{"a"});
 }
 
-TEST_CASE("of a command that takes long only that is left in hand") {
+TEST_CASE("a command that yields leaves the batch, and keeps its arguments") {
   BatchBench bench;
   const std::string input = Echoes(2);
   std::vector<Connection*> ready;
@@ -162,16 +163,36 @@ TEST_CASE("of a command that takes long only that is left in hand") {
   bench.batch.ParseNext(bench.shard.shard());
   std::vector<uint64_t> put_back;
   int runs = 0;
+  CommandBatch rest;
+  Argv running;
   bench.batch.ForEachWork([&] {
     if (++runs < 2) return;
-    const CommandBatch::Work current = bench.batch.CutAtCurrent(
-        [&](Connection& connection) { put_back.push_back(connection.session().id.value()); });
-    CHECK(bench.batch.works().size() == 1);  // has run, and may be answered
-    bench.batch.KeepOnly(current);
-    CHECK(bench.batch.current().connection->session().id == ClientId(2));
+    running = bench.batch.args(bench.batch.current(), 0);
+    bench.batch.CutAtCurrent(&rest, [&](Connection& connection) {
+      put_back.push_back(connection.session().id.value());
+    });
   });
+  CHECK(bench.batch.works().size() == 1);  // has run, and may be answered
+  CHECK(rest.current().connection->session().id == ClientId(2));
   CHECK(runs == 2);
   CHECK(put_back == std::vector<uint64_t>{3, 4});
+  ready = {bench.Add(5, "PING\r\n")};
+  bench.batch.Serve(&ready);
+  bench.batch.ParseNext(bench.shard.shard());
+  CHECK(running.data() == rest.args(rest.current(), 0).data());
+  CHECK(running[0] == "ECHO");
+}
+
+TEST_CASE("only work that may yield says so") {
+  BatchBench bench;
+  std::vector<Connection*> ready = {bench.Add(1, "GET k\r\nSET k v\r\n"),
+                                    bench.Add(2, "GET k\r\nLREM l 0 x\r\n"),
+                                    bench.Add(3, "EVAL 1 0\r\n"), bench.Add(4, "EXEC\r\n")};
+  bench.batch.Serve(&ready);
+  bench.batch.ParseNext(bench.shard.shard());
+  std::vector<bool> may_yield;
+  for (const CommandBatch::Work& work : bench.batch.works()) may_yield.push_back(work.may_yield);
+  CHECK(may_yield == std::vector<bool>{false, true, true, true});
 }
 
 TEST_CASE("who waits for something is not parsed") {

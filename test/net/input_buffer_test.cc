@@ -218,6 +218,20 @@ TEST_CASE("random turns give the bytes in order, and hold what is kept and what 
   }
 }
 
+TEST_CASE("what the arena has pinned outlasts a reset") {
+  ReadArena arena;
+  const char* const first = arena.Offer().data();
+  for (int i = 0; i < 30; ++i) arena.Take(arena.Offer().size());
+  arena.Pin();
+  const char* const after = arena.Offer().data();
+  for (int i = 0; i < 30; ++i) arena.Take(arena.Offer().size());
+  arena.Reset();
+  CHECK(arena.Offer().data() == after);
+  arena.Unpin();
+  arena.Reset();
+  CHECK(arena.Offer().data() == first);
+}
+
 TEST_CASE("the arena packs what was taken and is bounded") {
   ReadArena arena(2 * ReadArena::kRegionBytes);
   CHECK(arena.allocated_bytes() == 0);

@@ -18,6 +18,9 @@ extern "C" {
 }
 // NOLINTEND(bugprone-reserved-identifier)
 
+// _longjmp without the check of _FORTIFY_SOURCE, which takes another stack for a frame that has returned.
+extern "C" [[noreturn]] void JumpToOtherStack(jmp_buf place, int value) noexcept asm("_longjmp");
+
 namespace torc {
 namespace {
 
@@ -45,13 +48,14 @@ Fiber::Fiber(size_t stack_bytes)
                                   MAP_PRIVATE | MAP_ANONYMOUS | MAP_STACK, -1, 0))) {
   TORC_CHECK(mapping_ != MAP_FAILED && mprotect(mapping_, kFiberGuardBytes, PROT_NONE) == 0,
              "there is memory for a fiber's stack");
-  getcontext(&own_);
-  own_.uc_stack.ss_sp = mapping_ + kFiberGuardBytes;
-  own_.uc_stack.ss_size = stack_bytes_;
+  madvise(mapping_ + kFiberGuardBytes, stack_bytes_, MADV_NOHUGEPAGE);
+  getcontext(&own_.context);
+  own_.context.uc_stack.ss_sp = mapping_ + kFiberGuardBytes;
+  own_.context.uc_stack.ss_size = stack_bytes_;
   // makecontext passes only ints.
   const auto self = static_cast<uint64_t>(reinterpret_cast<uintptr_t>(this));
-  makecontext(&own_, reinterpret_cast<void (*)()>(&Enter), 2, static_cast<unsigned>(self >> 32),
-              static_cast<unsigned>(self));
+  makecontext(&own_.context, reinterpret_cast<void (*)()>(&Enter), 2,
+              static_cast<unsigned>(self >> 32), static_cast<unsigned>(self));
   if (&__tsan_create_fiber != nullptr) own_thread_ = __tsan_create_fiber(0);
 }
 
@@ -71,14 +75,30 @@ void Fiber::Enter(unsigned high, unsigned low) {
     fiber.Pause();
   }
   AnnounceSwitch(nullptr, fiber.caller_bottom_, fiber.caller_bytes_, fiber.caller_thread_);
-  setcontext(&fiber.caller_);
+  if (fiber.caller_.has_jump) JumpToOtherStack(fiber.caller_.jump, 1);
+  setcontext(&fiber.caller_.context);
+}
+
+[[gnu::noinline]] void Fiber::Jump(Place* from, Place* to) {
+  from->has_jump = true;
+  if (_setjmp(from->jump) != 0) return;
+  if (to->has_jump) JumpToOtherStack(to->jump, 1);
+  setcontext(&to->context);
+}
+
+// swapcontext takes a system call for the signal mask, but only this can sanitizers follow. Inlined as
+// AnnounceSwitch is.
+[[gnu::always_inline]] inline void Fiber::Switch(Place* from, Place* to) {
+  if (&__sanitizer_start_switch_fiber == nullptr && &__tsan_create_fiber == nullptr)
+    return Jump(from, to);
+  swapcontext(&from->context, &to->context);
 }
 
 bool Fiber::Resume() {
   void* kept = nullptr;
   if (own_thread_ != nullptr) caller_thread_ = __tsan_get_current_fiber();
   AnnounceSwitch(&kept, mapping_ + kFiberGuardBytes, stack_bytes_, own_thread_);
-  swapcontext(&caller_, &own_);
+  Switch(&caller_, &own_);
   AnnounceArrival(kept, nullptr, nullptr);
   return function_ == nullptr;
 }
@@ -86,7 +106,7 @@ bool Fiber::Resume() {
 void Fiber::Pause() {
   void* kept = nullptr;
   AnnounceSwitch(&kept, caller_bottom_, caller_bytes_, caller_thread_);
-  swapcontext(&own_, &caller_);
+  Switch(&own_, &caller_);
   AnnounceArrival(kept, &caller_bottom_, &caller_bytes_);
 }
 

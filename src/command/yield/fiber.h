@@ -2,6 +2,7 @@
 
 // Fiber: a stack of its own for a function that pauses, and later goes on where it was.
 
+#include <setjmp.h>
 #include <ucontext.h>
 
 #include <cstddef>
@@ -11,6 +12,9 @@ namespace torc {
 
 class Fiber {
  public:
+  // As much as a thread has: a script's values nest 3,000 deep.
+  static constexpr size_t kThreadStackBytes = size_t{8} << 20;
+
   // Pages of the stack are taken only as they are used.
   explicit Fiber(size_t stack_bytes);
   // No function is paused on it.
@@ -26,12 +30,21 @@ class Fiber {
   void Pause();
 
  private:
+  // Where one of the two stacks goes on.
+  struct Place {
+    ucontext_t context{};
+    jmp_buf jump{};
+    bool has_jump = false;
+  };
+
   static void Enter(unsigned high, unsigned low);
+  static void Jump(Place* from, Place* to);
+  static void Switch(Place* from, Place* to);
 
   size_t stack_bytes_;
   char* mapping_;
-  ucontext_t own_{};
-  ucontext_t caller_{};
+  Place own_;
+  Place caller_;
   std::function<void()> function_;
   // What sanitizers keep of the two stacks.
   const void* caller_bottom_ = nullptr;

@@ -3,7 +3,7 @@
 // Yielder: how a command that takes long lets others run in between, and stays atomic.
 //
 // Its handler tells each bit of work (Step). Once the slice is over (long-command-slice-us) the
-// command yields: the loop turns one round on its stack and serves others, then it goes on.
+// command yields: it pauses on its own stack (loop/long_command.h) while the loop makes a turn.
 // Meanwhile the keys it names are locked: others may read them, but what would change one of them
 // is put back and tried again when the command is done, and they neither expire nor are evicted. So
 // the rules for a handler are:

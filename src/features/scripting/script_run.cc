@@ -249,8 +249,8 @@ const char* ScriptRun::Look() {
     if (services.busy_host != nullptr) services.busy_host->StopOthers();
     BecomeSlow(now_ns);
   }
-  if (services.busy_host == nullptr) return nullptr;
-  services.busy_host->ServeOthers();
+  if (services.busy_host == nullptr || !services.busy_host->may_yield()) return nullptr;
+  services.busy_host->Yield();
   if (killed_) return kKilledText;
   if (!services.busy_host->stop_requested()) return nullptr;
   services.feed->DropUnit();

@@ -168,7 +168,7 @@ void ShardLoop::Run() {
   PreferPromptWakeUps();
   PurgeThisThreadsInPieces();
   if (options_->io_uring && shard_->index() > 0) OpenRings(loop_, &sender_);
-  while (!loop_->stop_requested()) {
+  while (!loop_->stop_requested() || has_long_command()) {
     loop_->RunOnce(NextWait());
     if (Turn()) RestForAMoment();
   }
@@ -177,30 +177,42 @@ void ShardLoop::Run() {
   shard_->ShareMemory(nullptr);
 }
 
+template <typename Function>
+[[gnu::always_inline]] inline void ShardLoop::Measure(const Function& work) {
+  tick_.NoteActivity();
+  const int64_t begin_ns = shard_->clock().MonoNs();
+  idle_spin_.WorkBegins(begin_ns, options_->busy_poll_us * kNsPerUs);
+  const uint64_t calls_before = shard_->services().stats->total_calls;
+  work();
+  const int64_t end_ns = shard_->clock().MonoNs();
+  idle_spin_.WorkEnds(end_ns);
+  if (stats_.NoteStretch(begin_ns, end_ns)) [[unlikely]] {
+    // Whoever else is served by this thread has waited so long.
+    LogSlowTurn(shard_->index(), end_ns - begin_ns, stats_.figures().slow_turns);
+  }
+  // CONFIG RESETSTAT makes the counter smaller.
+  const uint64_t calls = shard_->services().stats->total_calls;
+  stats_.AddWork(end_ns - begin_ns, calls > calls_before ? calls - calls_before : 0);
+}
+
 bool ShardLoop::Turn() {
-  BeginTurn();
-  if (!ready_.empty()) {
-    tick_.NoteActivity();
-    const int64_t begin_ns = shard_->clock().MonoNs();
-    work_began_ns_ = begin_ns;
-    idle_spin_.WorkBegins(begin_ns, options_->busy_poll_us * kNsPerUs);
-    const uint64_t calls_before = shard_->services().stats->total_calls;
-    ExecuteReady();
-    const int64_t end_ns = shard_->clock().MonoNs();
-    idle_spin_.WorkEnds(end_ns);
-    if (stats_.NoteStretch(work_began_ns_, end_ns)) [[unlikely]] {
-      // Whoever else is served by this thread has waited so long.
-      LogSlowTurn(shard_->index(), end_ns - work_began_ns_, stats_.figures().slow_turns);
-    }
-    // CONFIG RESETSTAT makes the counter smaller.
-    const uint64_t calls = shard_->services().stats->total_calls;
-    stats_.AddWork(end_ns - begin_ns, calls > calls_before ? calls - calls_before : 0);
+  const bool resumes = has_long_command();
+  if (has_slow_script()) [[unlikely]] {
+    BusyTurn();
+  } else {
+    BeginTurn();
+    if (!ready_.empty()) Measure([this] { ExecuteReady(); });
   }
   stats_.EndTurn();
   const bool clients_wait = slices_.is_full();
   EndTurn();
+  if (resumes) [[unlikely]] {
+    bool has_ended = false;
+    Measure([&] { has_ended = ResumeLongCommand(); });
+    if (has_ended) EndTurn();
+  }
   loop_->EndTurn();
-  return background_work_ && !clients_wait;
+  return background_work_ && !clients_wait && !has_long_command();
 }
 
 void ShardLoop::BeginTurn() {
@@ -233,7 +245,9 @@ void ShardLoop::BeginTurn() {
   CollectOutput();
 }
 
+// It ends early wherever a script turns out to be slow, whose changes must not be handed over in part.
 void ShardLoop::EndTurn() {
+  if (has_slow_script()) return;
   if (groups_ != nullptr) {
     groups_->calls().Work();
     groups_->Drive();
@@ -241,6 +255,7 @@ void ShardLoop::EndTurn() {
     if (ready_.empty() && groups_->HasMessages() && groups_->BeginTurn()) {
       held_.ReleaseHeld();
       ExecuteReady();
+      if (has_slow_script()) return;
     }
     if (groups_->state().available.has_output()) groups_->Drive();
   }
@@ -255,6 +270,7 @@ void ShardLoop::EndTurn() {
   } else {
     WatchProcess();
     RunBorrowed();
+    if (has_slow_script()) return;
   }
   CollectOutput();
   // The first shard watches for all.
@@ -277,6 +293,7 @@ void ShardLoop::EndTurn() {
 }
 
 EventLoop::Wait ShardLoop::NextWait() {
+  if (has_long_command()) return EventLoop::Wait::kDontWait;
   bool busy = !ready_.empty() || background_work_ || background_steps_ ||
               limits_.anybody_waits_for_room() || log_.HasNews() || HasColdReads(*shard_);
   if (!busy) {
@@ -318,14 +335,14 @@ void ShardLoop::ExecuteReady() {
       batch_.PrefetchAhead(*shard_);
       Execute();
     });
-    // Within a command that takes long nobody is told of any data.
+    // Beside a slow script nobody is told of any data.
     if (!serves_busy()) {
       if (pool_ == nullptr) shard_->SendBroadcasts();
       log_.HandOver();
       if (groups_ != nullptr && (!is_sliced || !batch_.has_unserved())) groups_->HandOver();
     }
     FinishBatch();
-    if (is_sliced) {
+    if (is_sliced && !serves_busy()) {
       // The units of a slice go to the groups together.
       const int64_t now_ns = shard_->clock().MonoNs();
       slices_.EndBatch(batch_.has_unserved(), now_ns);
@@ -371,7 +388,7 @@ size_t ShardLoop::RunCommands(const Work& work) {
                                 : shard_->Execute(session, argv, prepared);
     if (long_command_.client() == work.connection) [[unlikely]] {
       is_calm = false;
-      EndBusy();
+      EndLongCommand();
       // Who stood back comes first.
       if (outcome == Outcome::kDone && run_count() < work.command_count) {
         batch_.current().has_more = true;
@@ -411,7 +428,7 @@ size_t ShardLoop::RunWork(const Work& work) {
   return run;
 }
 
-void ShardLoop::Execute() {
+void ShardLoop::ExecuteCurrent() {
   const Work work = batch_.current();  // the list may change meanwhile
   Connection& connection = *work.connection;
   Session& session = connection.session();
@@ -447,7 +464,7 @@ void ShardLoop::Execute() {
 }
 
 void ShardLoop::SendReplies() {
-  // The ring belongs to the loop's own thread; a command that takes long may run on another.
+  // The ring belongs to the loop's own thread; a slow script's turns may run on another.
   if (serves_busy()) return ReplySender::SendEach(batch_.works(), held_.Reached());
   sender_.Send(batch_.works(), held_.Reached());
 }

@@ -5,9 +5,8 @@
 // connections that are ready, prefetches the whole batch, executes in order, and sends each
 // connection's replies with one write.
 //
-// Two phases, because libuv is not re-entrant: a command that runs outside its callbacks may let
-// the loop turn within it. The loop keeps the turn, the list of who is ready, and closing; all else
-// is done by its parts, which do not know it.
+// The loop keeps the turn, the list of who is ready, and closing; all else is done by its parts, which
+// do not know it.
 
 #include <cstdint>
 #include <functional>
@@ -107,10 +106,11 @@ class ShardLoop final : public ConnectionOwner, public BusyHost {
 
   // --- BusyHost: shard_loop_yield.cc
   void StopOthers() override;
-  void ServeOthers() override;
-  bool may_yield() const override;
+  bool may_yield() const override { return long_command_.is_running(); }
   void Yield() override;
   bool stop_requested() const override;
+  // A command has yielded, and needs further turns.
+  bool has_long_command() const { return long_command_.is_paused(); }
 
   // The commands that are parked for these causes are tried again.
   void WakeParked(WaitCauses causes);
@@ -122,12 +122,20 @@ class ShardLoop final : public ConnectionOwner, public BusyHost {
   void BeginTurn();
   void EndTurn();
   void ExecuteReady();
+  // Runs commands by `work`, and counts them and their time.
+  template <typename Function>
+  void Measure(const Function& work);
   // What follows once the commands of the batch have run.
   void FinishBatch();
 
   // --- Several shards
   // Between the event loop and the execute phase.
   void ReceiveBatches();
+  // Requests of other shards' clients that were taken out of their batches.
+  void RunLate();
+  // Wakes the commands that any shard has parked for these causes, and serves blocked clients.
+  void WakeEverywhere(WaitCauses causes);
+  void WakeHere(WaitCauses causes);
   // Another shard may have this one for a while. Who is yet to be served is ready again then.
   void LendIfAsked();
   void RunBorrowed();
@@ -135,8 +143,12 @@ class ShardLoop final : public ConnectionOwner, public BusyHost {
   // Whether nobody else knows the connection; if not, its end comes later.
   bool MayClose(Connection& connection);
   void CollectOutput();
-  // Executes the batch's current work.
-  void Execute();
+  // Executes the batch's current work, on the stack of long commands if it may need that.
+  void Execute() {
+    const bool may_yield = batch_.current().may_yield && !has_long_command() && !serves_busy();
+    may_yield ? ExecuteOnOwnStack() : ExecuteCurrent();
+  }
+  void ExecuteCurrent();
   // Runs the commands; returns how many were run.
   size_t RunCommands(const Work& work);
   // The same, also where a large request fills blocks of its own, which its values may keep.
@@ -147,24 +159,17 @@ class ShardLoop final : public ConnectionOwner, public BusyHost {
   void Close(Connection* connection);
 
   // --- Long commands: shard_loop_yield.cc
-  // A turn within a command that takes long, of this shard or of one that has borrowed it; on the thread
-  // that runs the command.
-  void TurnWithin();
-  // Replaces BeginTurn while `serves_busy`.
-  void BeginBusyTurn();
-  // Wakes the commands that any shard has parked for these causes, and serves blocked clients.
-  void WakeEverywhere(WaitCauses causes);
-  void WakeHere(WaitCauses causes);
-  // Requests of other shards' clients that were taken out of their batches.
-  void RunLate();
-
-  // A command takes so long, or yields, so that others are served within it: from now on it alone is
-  // in hand.
-  void BecomeBusy();
-  void EndBusy();
-  // Some shard's command, which has all shards to itself, takes so long that others are served
-  // within it: only what may run then does.
+  void ExecuteOnOwnStack();
+  // Runs a slice of the command that has yielded. Returns whether it has ended.
+  bool ResumeLongCommand();
+  void EndLongCommand();
+  // Stands for a turn of each shard while this one's script is slow.
+  void BusyTurn();
+  void AnswerBusy();
+  // Some shard's script is slow, and has all shards: only commands with kAllowBusy run.
   bool serves_busy() const { return !shard_->gate().busy.empty(); }
+  // On the shard's own thread: that script is its own.
+  bool has_slow_script() const { return has_long_command() && serves_busy(); }
 
   void OnTick();
   // How late the next tick may come while nothing happens.
@@ -188,6 +193,8 @@ class ShardLoop final : public ConnectionOwner, public BusyHost {
   ShardAof log_;
   HeldReplies held_{loop_, &log_, this};
   LongCommand long_command_;
+  CommandBatch long_batch_;       // has its work, from the first yield on
+  ShardSet long_command_shards_;  // those that it had borrowed, if any
   ShardBorrower borrower_;
   RemoteRequests remote_;
   CommandRouter router_;
@@ -203,8 +210,7 @@ class ShardLoop final : public ConnectionOwner, public BusyHost {
   std::unique_ptr<NodeForwarder> forwarder_;  // null: its clients are told where to go
   ShardPool* pool_ = nullptr;                 // null: there is one shard
   bool process_work_asked_ = false;
-  bool reborrowing_ = false;   // a command that yielded waits for the shards it had
-  int64_t work_began_ns_ = 0;  // since then this thread has served nobody else
+  bool reborrowing_ = false;  // a command that yielded waits for the shards it had
 };
 
 }  // namespace torc

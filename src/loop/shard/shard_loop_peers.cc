@@ -30,10 +30,8 @@ void ShardLoop::JoinCluster(cluster::ShardGroups* groups, std::optional<NodeAcce
   held_.JoinCluster(groups);
   borrower_.JoinCluster(groups);
   remote_.JoinCluster(groups);
-  groups->thread_moves().set_serve_all([this] {
-    const LongCommand::MustFinish must_finish(&long_command_);
-    return remote_.ReceiveAll() && !remote_.has_late();
-  });
+  groups->thread_moves().set_serve_all(
+      [this] { return remote_.ReceiveAll() && !remote_.has_late(); });
   if (!access) return;
   forwarder_ = std::make_unique<NodeForwarder>(NodeForwarder::Parts{.loop = loop_,
                                                                     .shard = shard_,
@@ -57,8 +55,8 @@ void ShardLoop::ReceiveBatches() {
   borrower_.EndSleep();
   const bool received = remote_.Receive();
   if (received) log_.SeeOthers();
-  if (remote_.has_late()) [[unlikely]]
-    RunLate();
+  if (remote_.has_late() && !long_command_.is_paused()) [[unlikely]]
+    long_command_.Run([this] { RunLate(); });
   if (received) {
     tick_.NoteActivity();
     idle_spin_.WorkBegins(shard_->clock().MonoNs(), options_->busy_poll_us * 1000);
@@ -66,6 +64,26 @@ void ShardLoop::ReceiveBatches() {
     remote_.Flush();
   }
   LendIfAsked();
+}
+
+void ShardLoop::RunLate() {
+  while (!stop_requested() && remote_.RunNextLate()) {
+    if (long_command_.TakeYield()) WakeEverywhere({WaitCause::kLongCommand});
+    remote_.AnswerLate();
+  }
+}
+
+void ShardLoop::WakeEverywhere(WaitCauses causes) {
+  WakeHere(causes);
+  if (pool_ == nullptr) return;
+  for (ShardLoop* loop : pool_->loops) {
+    if (loop != this) router_.Notify(loop->shard_->index(), [=] { loop->WakeHere(causes); });
+  }
+}
+
+void ShardLoop::WakeHere(WaitCauses causes) {
+  WakeParked(causes);
+  if (pool_ != nullptr && shard_->has_unserved()) RunAlone([this] { shard_->ServeUnserved(); });
 }
 
 // --- Lending and borrowing
@@ -88,14 +106,13 @@ void ShardLoop::RunBorrowed() {
   borrower_.Borrow(needed);
   if (needs_all) {
     borrower_.RunWithAll();
-    const LongCommand::MustFinish must_finish(&long_command_);
     remote_.Receive();
-    RunLate();
+    if (!long_command_.is_paused()) RunLate();
   }
   batch_.Serve(borrower_.ReleaseWaiting());
   batch_.ParseNext(*shard_);
   batch_.ForEachWork([this] { Execute(); });
-  borrower_.Return();
+  if (!serves_busy()) borrower_.Return();
   batch_.GiveUpUnserved([&](Connection& connection) { borrower_.Await(connection, needed); });
   FinishBatch();
 }

@@ -26,8 +26,6 @@ constexpr int64_t kReplayedCallsPerRound = 64;
 constexpr int64_t kRestartDebtMax = 1024;
 // Of one shard. Further scripts go on guessing: to wait for a stack while holding locks could deadlock.
 constexpr size_t kScriptStacksMax = 32;
-// As much as a thread has: a script's values nest 3,000 deep.
-constexpr size_t kScriptStackBytes = size_t{8} << 20;
 
 }  // namespace
 
@@ -61,7 +59,7 @@ ScriptDriver::Progress ScriptDriver::Run() {
     if (!computes_long_) return progress;
   }
   ++parts_.commons->stack_count;
-  stack_ = std::make_unique<Fiber>(kScriptStackBytes);
+  stack_ = std::make_unique<Fiber>(Fiber::kThreadStackBytes);
   stack_->Begin([this] { RunFromStart(); });
   return RunOnStack();
 }

@@ -21,7 +21,8 @@ class Meanwhile final : public BusyHost {
     engine->options().scripting.busy_reply_threshold_ms = 50;
     engine->clock().SetMonoStepNs(100'000'000);
   }
-  void ServeOthers() override {
+  bool may_yield() const override { return true; }
+  void Yield() override {
     ++looks;
     if (action) std::exchange(action, nullptr)();
     if (looks > looks_max) stop = true;

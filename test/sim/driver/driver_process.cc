@@ -108,6 +108,10 @@ ClusterMember::Parts DriverProcess::PartsOfMember() {
 
 // In the order of the server's.
 DriverProcess::~DriverProcess() {
+  // The stack of a command that has yielded cannot be dropped, so the kill comes just after that command.
+  while (HasLongCommand()) {
+    for (ShardLoop* loop : loops_) loop->Turn();
+  }
   world_->machines[machine_].process = nullptr;
   world_->forwarded_count += shared_state().commands_forwarded;
   world_->hot_key_hits += shared_state().hot_key_hits;

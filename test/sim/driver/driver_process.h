@@ -3,6 +3,7 @@
 // DriverProcess: a node of the server's own ShardThreads and ClusterMember, on a simulated host. No thread is
 // started: they take their turns as events, and each can be held up by itself.
 
+#include <algorithm>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -46,6 +47,7 @@ class DriverProcess {
   std::optional<uint64_t> DigestOf(const std::string& key);
   // Whether a lock, an intent or a decision is left here.
   bool HasTransactions();
+  bool HasLongCommand() const { return std::ranges::any_of(loops_, &ShardLoop::has_long_command); }
   bool HasStalledIndex() {
     return !first_shard_.shard().services().process->indexes->StalledBuild().empty();
   }

@@ -85,6 +85,54 @@ TEST_CASE_FIXTURE(Quiet, "a node that returns fenced gets its leads back without
   CHECK(it.KeyLedBy(1) == key);
 }
 
+TEST_CASE_FIXTURE(Quiet, "a command that has yielded is atomic, whatever happens to its leader") {
+  constexpr int64_t kLength = 100'000;
+  Waits it;
+  const std::string key = it.KeyLedBy(0);
+  std::vector<std::string> push = {"RPUSH", key};
+  push.insert(push.end(), kLength, "x");
+  push.emplace_back("stays");
+  it.Ask(0, push);
+  it.world.work_step_us = 100;
+  std::optional<Replies> got;
+  Call(&it.world, 0, {.commands = {{"LREM", key, "0", "x"}}, .answer = [&](Replies all) {
+                        got = std::move(all);
+                      }});
+  DriverProcess* const leader = it.cluster.process(0);
+  while (!leader->HasLongCommand() && !got.has_value()) it.world.RunFor(10);
+  REQUIRE(leader->HasLongCommand());
+  SUBCASE("nothing") {
+    it.Ask(0, {"PING"});
+    CHECK(leader->HasLongCommand());
+  }
+  SUBCASE("it is deposed") {
+    it.cluster.Suspend(0, 3'000'000);
+  }
+  SUBCASE("it is cut off") {
+    it.cluster.Isolate(0, 3'000'000);
+  }
+  SUBCASE("it hands over") {
+    leader->Leave([&] { it.cluster.Kill(0, 1'000'000); });
+  }
+  SUBCASE("the partition is to go to another thread") {
+    for (const size_t shard : {0, 1})
+      leader->MoveToShard(PartitionOf(KeySlot(key), static_cast<int>(it.world.options.partitions)),
+                          shard);
+  }
+  SUBCASE("it is killed") {
+    it.cluster.Kill(0, 1'000'000);
+  }
+  it.world.RunFor(11'000'000);
+  it.world.work_step_us = 0;
+  it.AwaitSettled();
+  const bool is_acknowledged = !got.value().empty() && got->front().integer == kLength;
+  const bool is_done = it.Ask(1, {"LINDEX", key, "0"}) == "stays";
+  CHECK(it.Ask(1, {"LINDEX", key, std::to_string(is_done ? -1 : kLength)}) == "stays");
+  CHECK((is_done || !is_acknowledged));
+  CHECK(it.cluster.AreCopiesEqual({key}));
+  CHECK(it.Finish().violation == "");
+}
+
 TEST_CASE_FIXTURE(Quiet, "a watch outlives a hand-over after which the same node leads again") {
   int come_back_count = 0;
   for (size_t returner = 0; returner < 3; ++returner) {

@@ -232,7 +232,6 @@ class JsonOnlooker final : public BusyHost {
     engine->clock().SetMonoStepNs(1'000'000);
   }
   ~JsonOnlooker() { engine_->shard().services().busy_host = nullptr; }
-  void ServeOthers() override {}
   bool stop_requested() const override { return false; }
   bool may_yield() const override { return true; }
   void Yield() override {

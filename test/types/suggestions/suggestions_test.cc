@@ -142,7 +142,6 @@ TEST_CASE("completions are those that a scan with the edit distance finds") {
 
 class SuggestionOnlooker final : public BusyHost {
  public:
-  void ServeOthers() override {}
   bool stop_requested() const override { return false; }
   bool may_yield() const override { return true; }
   void Yield() override { ++yields; }
