@@ -200,7 +200,7 @@ part_kubernetes() {
 
 check_fast() {
   check_source
-  step "build (dev)" build dev test/all || return
+  step "build (dev)" build dev test/all torc-server || return
   run_tests dev/test -LE '^(long|planted)$'
 }
 
