@@ -84,7 +84,11 @@ void Consensus::RunNode() {
   }
   if (leave_asked_) GoOnLeaving(now);
   Drain();
-  if (mover_->receiver().Deliver(now.mono)) Drain();
+  if (mover_->memory().HoldsBackSnapshots()) {
+    context_.TickBy(now.mono + GroupTable::kTickUs);
+  } else if (mover_->receiver().Deliver(now.mono)) {
+    Drain();
+  }
   if (LookAtOperators(now)) Drain();
   mover_->memory().set_idle(context_.node->groups_sleep() &&
                             context_.cluster_map.policy == nullptr);

@@ -57,13 +57,26 @@ void MemoryKeeper::NotePosted(size_t shard, std::span<const ToShard> messages) {
   Shard& to = shards_[shard];
   for (const ToShard& message : messages) {
     to.posted_bytes += BacklogBytesOf(message);
-    if (message.kind == ToShard::Kind::kInstall) to.install_bytes = to.posted_bytes;
+    if (message.kind != ToShard::Kind::kInstall) continue;
+    if (!HasUntakenSnapshot(shard)) to.loaded_bytes = 0;
+    if (message.loaded != nullptr) to.loaded_bytes += message.loaded->data_bytes();
+    to.install_bytes = to.posted_bytes;
   }
+}
+
+bool MemoryKeeper::HoldsBackSnapshots() const {
+  const size_t limit = parts_.settings->memory_limit_bytes;
+  if (limit == 0 || free_bytes_ > static_cast<int64_t>(limit / 4)) return false;
+  uint64_t bytes = 0;
+  for (size_t i = 0; i < shards_.size(); ++i) {
+    if (HasUntakenSnapshot(i)) bytes += shards_[i].loaded_bytes;
+  }
+  return bytes > limit / 8;
 }
 
 bool MemoryKeeper::HoldsSnapshot() const {
   for (size_t i = 0; i < shards_.size(); ++i) {
-    if (parts_.shards[i]->to_shard.taken_bytes < shards_[i].install_bytes) return true;
+    if (HasUntakenSnapshot(i)) return true;
   }
   return parts_.sender->busy() || parts_.receiver->holds_snapshot();
 }
@@ -179,7 +192,10 @@ int64_t MemoryKeeper::LimitLogs(int64_t used_bytes, bool may_cut, MonoUs now) {
     size = -MemoryOf(replica->log());
     if (bytes > bound) need = NeedOf(*replica, now);
   }
-  if (bytes > bound) std::ranges::sort(keeping);
+  const auto rank = [](const auto& one) {
+    return std::tuple(std::get<0>(one), std::get<1>(one), std::get<2>(one)->group());
+  };
+  if (bytes > bound) std::ranges::sort(keeping, {}, rank);
   int64_t lacked = 0;
   for (const auto& [need, size, replica] : keeping) {
     if (bytes <= bound) break;

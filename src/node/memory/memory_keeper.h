@@ -62,6 +62,9 @@ class MemoryKeeper {
   // A partition is sent or received.
   void NoteMove(MonoUs now);
   void NoteArrived(size_t bytes, MonoUs now);
+  // Whether further snapshots must wait, because memory is short and the shards have not taken the earlier
+  // ones. Until they do, the old copies are not freed either.
+  bool HoldsBackSnapshots() const;
   // Whether that node's release accepts a snapshot whose length is not known yet.
   bool TakesStreams(NodeId node, MonoUs now) const;
 
@@ -99,7 +102,11 @@ class MemoryKeeper {
     uint64_t posted_bytes = 0;   // total of all units sent to be applied
     uint64_t awaited_bytes = 0;  // posted_bytes at the last periodic report
     uint64_t install_bytes = 0;  // posted_bytes after the last kInstall
+    uint64_t loaded_bytes = 0;   // the keys of all kInstall since it had taken the last one
   };
+  bool HasUntakenSnapshot(size_t shard) const {
+    return parts_.shards[shard]->to_shard.taken_bytes < shards_[shard].install_bytes;
+  }
   // Whether a snapshot takes memory that no shard counts as keys.
   bool HoldsSnapshot() const;
   Need NeedOf(const Replica& replica, MonoUs now) const;

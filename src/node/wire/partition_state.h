@@ -56,6 +56,7 @@ class LoadedPartition {
   // Blocks for a time proportional to the state's size. A state without bytes has no keys.
   static StatusOr<std::unique_ptr<LoadedPartition>> Load(PartitionState state,
                                                          const Settings& settings, UnixMs now);
+  size_t data_bytes() const { return keyspace_.usage().data_bytes(); }
   // O(databases). What is not taken is freed with the object.
   PartitionData Take() { return keyspace_.partitions().TakePartition(PartitionId(0)); }
   // Has an open unit if the snapshot ends within one.

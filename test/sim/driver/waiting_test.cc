@@ -322,6 +322,41 @@ TEST_CASE_FIXTURE(Quiet,
   CHECK(it.Ask(0, {"MSET", "a", "v", "b", "v"}).starts_with("CLUSTERDOWN"));
 }
 
+TEST_CASE_FIXTURE(Quiet, "snapshots do not pile up before a shard that stands still") {
+  constexpr int kPartitions = 64;
+  Waits it([](DriverWorld* world) {
+    world->memory_bytes_max = 16 << 20;
+    world->options.partitions = kPartitions;
+    world->options.live.log_memory_bytes = 1;
+  });
+  std::vector<std::string> keys(700);
+  for (size_t i = 0; i < keys.size(); ++i) keys[i] = "page" + std::to_string(i);
+  const auto write_all = [&](char letter) {
+    for (const std::string& key : keys)
+      REQUIRE(it.Ask(1, {"SET", key, std::string(20'000, letter)}) == "OK");
+  };
+  write_all('a');
+  for (const size_t other : {1U, 2U}) it.world.cuts.insert({{0, other}, {other, 0}});
+  it.world.RunFor(3'000'000);
+  write_all('b');
+  DriverProcess* const behind = it.cluster.process(0);
+  for (size_t shard = 0; shard + 1 < behind->thread_count(); ++shard)
+    behind->HoldUp(shard, 5'000'000);
+  it.world.cuts.clear();
+  it.world.RunFor(4'900'000);
+  int installed_count = 0;
+  for (uint32_t i = 0; i < kPartitions; ++i) {
+    const auto committed_at = [&](size_t machine) {
+      return ReplicaAt(it.world, machine, GroupId(i))->committed();
+    };
+    installed_count += committed_at(0) == committed_at(1) ? 1 : 0;
+  }
+  CHECK(installed_count > 0);
+  CHECK(installed_count < kPartitions / 2);
+  it.AwaitSettled();
+  CHECK(it.cluster.AreCopiesEqual(keys));
+}
+
 TEST_CASE_FIXTURE(Quiet, "a node shares out its memory as soon as it is given a limit") {
   Waits it;
   // Whenever the next tick is due.
