@@ -204,7 +204,9 @@ std::vector<Session*> BlockingTable::WaitingForAny(
     if (!is_meant(key.second)) continue;
     for (const auto& [place, session] : waited.sessions) found.insert(session);
   }
-  return {found.begin(), found.end()};
+  std::vector<Session*> sessions(found.begin(), found.end());
+  std::ranges::sort(sessions, {}, &Session::id);
+  return sessions;
 }
 
 }  // namespace torc
