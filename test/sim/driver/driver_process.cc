@@ -223,8 +223,9 @@ void DriverProcess::ShardTurn(size_t index) {
 size_t DriverProcess::UsedBytes() const {
   constexpr size_t kRestBytes = size_t{512} << 10;
   if (member_ == nullptr) return kRestBytes;
-  size_t bytes = kRestBytes + shared_state().log_memory_bytes +
-                 shared_state().checkpoint_backlog_bytes + snapshot_bytes();
+  size_t bytes = kRestBytes + world_->machines[machine_].buffer_bytes +
+                 shared_state().log_memory_bytes + shared_state().checkpoint_backlog_bytes +
+                 snapshot_bytes();
   for (ShardLoop* loop : loops_) {
     Shard& shard = loop->shard();
     bytes += shard.keyspace().usage().data_bytes() +
@@ -234,14 +235,10 @@ size_t DriverProcess::UsedBytes() const {
   return bytes;
 }
 
-size_t DriverProcess::ServedBytesOf(PartitionId partition) {
-  size_t bytes = 0;
-  for (const DbIndex db : {DbIndex(0), kSystemDb}) {
-    const PartitionTable* const table =
-        loops_[ShardOwning(partition)]->shard().keyspace().TableOf(db, partition);
-    bytes += table == nullptr ? 0 : table->data_bytes();
-  }
-  return bytes;
+size_t DriverProcess::ServedBytesOf(DbIndex db, PartitionId partition) {
+  const PartitionTable* const table =
+      loops_[ShardOwning(partition)]->shard().keyspace().TableOf(db, partition);
+  return table == nullptr ? 0 : table->data_bytes();
 }
 
 bool DriverProcess::HasTransactions() {

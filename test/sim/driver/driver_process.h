@@ -53,8 +53,8 @@ class DriverProcess {
   }
   // What the process would have allocated by itself: keys, logs and snapshots, and a constant for the rest.
   size_t UsedBytes() const;
-  // Of the partition's keys and intents; 0 unless it is served here.
-  size_t ServedBytesOf(PartitionId partition);
+  // Of the partition's keys in that database; 0 unless it is served here.
+  size_t ServedBytesOf(DbIndex db, PartitionId partition);
   uint64_t snapshot_bytes() const { return member_->consensus().snapshot_bytes(); }
   size_t hint_bytes() { return member_->available().items().hint_bytes; }
   const SharedNodeState& shared_state() const { return member_->shared_state(); }

@@ -191,6 +191,16 @@ void StallSnapshot(Simulation* it, bool is_worst) {
   it->world.after_turn = nullptr;
 }
 
+// A node is suddenly short of memory, and for a while does not get the evictions that it asks for.
+void LagAtLimit(DriverWorld* world) {
+  world->RunFor(1'000'000);
+  world->machines[0].buffer_bytes = static_cast<size_t>(world->memory_bytes_max / 100 * 6);
+  world->deaf_to_raft = 0;
+  world->RunFor(400'000);
+  world->machines[0].buffer_bytes = 0;
+  world->deaf_to_raft.reset();
+}
+
 // Some seeds evict from a disk tier, and some write enough for checkpoints.
 DriverResult RunFullCache(uint64_t seed) {
   constexpr int64_t kPagesThatFit = 400;
@@ -226,6 +236,7 @@ DriverResult RunFullCache(uint64_t seed) {
   it.clients.Start(2, {.across_slots = 0.6, .forwarded = 0.2, .think_us_max = 120'000});
   if (!has_tier) watch.Start(is_worst_stall ? 90 : 85);
   if (stalls_snapshot) StallSnapshot(&it, is_worst_stall);
+  if (seed % 10 == 4) LagAtLimit(&it.world);
   if (seed % 3 == 0) MoveBetweenThreads(&it);
   faults.Run();
   index_clients.Stop();

@@ -46,6 +46,7 @@ struct DriverMachine {
   size_t shard_count = 2;
   bool has_shard_streams = true;  // false: as with a release that has none
   int64_t disk_us = 200;          // about what a piece of work takes
+  size_t buffer_bytes = 0;        // of its memory, besides keys and logs
   bool is_absent = false;         // it is not expected to run
   bool has_lost_writes = false;   // of its log, at some time
   NodeId remembers_as;            // of its process, or of its disk; none if it has forgotten
@@ -149,6 +150,7 @@ class DriverWorld {
   // Until then some frames of the groups are lost, late or doubled.
   SimTime storm_until{0};
   std::optional<size_t> without_raft;  // a machine whose replication frames do not leave it
+  std::optional<size_t> deaf_to_raft;  // one that gets no such frames
   double storm_loss = 0;
   // Hear of each turn that may have changed a machine's replicas: the one checks, the other may strike.
   std::function<void(size_t machine)> on_turn;

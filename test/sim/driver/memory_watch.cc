@@ -16,21 +16,28 @@ constexpr int64_t kUsedPercentMax = 150;
 
 void MemoryWatch::Start(uint64_t kept_percent_min) {
   kept_percent_min_ = kept_percent_min;
-  partition_bytes_.resize(static_cast<size_t>(world_->options.partitions));
+  key_bytes_.resize(static_cast<size_t>(world_->options.partitions));
+  intent_bytes_.resize(key_bytes_.size());
   // It may be too full from the quick writes that have filled it.
   full_bytes_ = std::min(KeyBytes(), static_cast<uint64_t>(world_->memory_bytes_max / 100 * 93));
   Look();
 }
 
 uint64_t MemoryWatch::KeyBytes() {
-  for (uint32_t i = 0; i < partition_bytes_.size(); ++i) {
+  for (uint32_t i = 0; i < key_bytes_.size(); ++i) {
     const std::optional<size_t> leader = LeaderOf(*world_, GroupId(i));
     if (!leader.has_value()) continue;
     const PartitionId partition(static_cast<uint16_t>(i));
-    const size_t bytes = world_->machines[*leader].process->ServedBytesOf(partition);
-    if (bytes > 0) partition_bytes_[i] = bytes;
+    DriverProcess& process = *world_->machines[*leader].process;
+    const size_t key_bytes = process.ServedBytesOf(DbIndex(0), partition);
+    const size_t intent_bytes = process.ServedBytesOf(kSystemDb, partition);
+    if (key_bytes + intent_bytes == 0) continue;
+    key_bytes_[i] = key_bytes;
+    intent_bytes_[i] = intent_bytes;
   }
-  return std::accumulate(partition_bytes_.begin(), partition_bytes_.end(), uint64_t{0});
+  most_intent_bytes_ =
+      std::max(most_intent_bytes_, std::reduce(intent_bytes_.begin(), intent_bytes_.end()));
+  return std::reduce(key_bytes_.begin(), key_bytes_.end()) + most_intent_bytes_;
 }
 
 void MemoryWatch::Look() {

@@ -19,11 +19,14 @@ class MemoryWatch {
 
  private:
   void Look();
-  // Of one copy of each partition.
+  // Of one copy of each partition. Intents count with the most that they have taken: keys make room for a
+  // prepared write, also if it is aborted later.
   uint64_t KeyBytes();
 
   DriverWorld* world_;
-  std::vector<uint64_t> partition_bytes_;  // as their leaders have last said
+  std::vector<uint64_t> key_bytes_;  // by partition, as their leaders have last said
+  std::vector<uint64_t> intent_bytes_;
+  uint64_t most_intent_bytes_ = 0;
   uint64_t full_bytes_ = 0;
   uint64_t kept_percent_min_ = 0;
   bool is_stopped_ = false;

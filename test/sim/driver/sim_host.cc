@@ -95,7 +95,9 @@ class SimTransport final : public Transport {
     if (kind == FrameKind::kGossip &&
         (world_->without_gossip == target || world_->without_gossip == host_->machine_))
       return;
-    if (kind == FrameKind::kReplication && world_->without_raft == host_->machine_) return;
+    if (kind == FrameKind::kReplication &&
+        (world_->without_raft == host_->machine_ || world_->deaf_to_raft == target))
+      return;
     if (world_->frame_loss > 0 && world_->rng.Chance(world_->frame_loss)) return;
     SimTime& last = last_arrival_[{target, way}];
     const int64_t stall_us = kind == FrameKind::kForward ? TellOfTransactions(payload, target) : 0;
