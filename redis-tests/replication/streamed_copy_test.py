@@ -9,6 +9,7 @@ import resource
 import socket
 import subprocess
 import sys
+import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "support"))
@@ -43,7 +44,7 @@ class StreamedCopyTest(NodesTest):
         replica.await_all_of(primary)
         dataset.compare("replica", dataset.content(primary.link), dataset.content(replica.link))
 
-    def stall_a_copy(self, primary):
+    def ask_for_a_copy(self, primary):
         reader = socket.socket()
         self.addCleanup(reader.close)
         reader.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
@@ -51,6 +52,10 @@ class StreamedCopyTest(NodesTest):
         reader.sendall(b"REPLCONF capa eof\r\n")
         self.assertEqual(reader.recv(100), b"+OK\r\n")
         reader.sendall(b"SYNC\r\n")
+        return reader
+
+    def stall_a_copy(self, primary):
+        reader = self.ask_for_a_copy(primary)
         await_that(lambda: "so it is streamed" in primary.told(), primary.told)
         return reader
 
@@ -120,6 +125,16 @@ class StreamedCopyTest(NodesTest):
         primary.ask("DEL", *(f"page:{i}" for i in range(640)))
         await_that(lambda: primary.info()["connected_slaves"] == "0", primary.told)
         self.assertIn("more of its copy waits", primary.told())
+
+    def test_that_limit_holds_also_while_the_reader_keeps_up(self):
+        primary = self.without_disk("--client-output-buffer-limit", "replica 1mb 0 0")
+        fill(primary.link, 40)
+        self.ask_for_a_copy(primary)
+        deadline = time.monotonic() + 30
+        while primary.info()["connected_slaves"] == "0":  # without a pause, so the socket is not full yet
+            self.assertLess(time.monotonic(), deadline)
+        primary.ask("DEL", *(f"page:{i}" for i in range(640)))
+        await_that(lambda: "more of its copy waits" in primary.told(), primary.told)
 
     def test_fields_above_that_limit_reach_a_reader_that_is_behind(self):
         primary = self.without_disk("--client-output-buffer-limit", "replica 1mb 0 0")

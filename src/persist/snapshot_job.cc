@@ -46,7 +46,7 @@ uint64_t SnapshotJob::key_count() const {
   return count;
 }
 
-size_t SnapshotJob::backlog_bytes() const {
+size_t SnapshotJob::untaken_bytes() const {
   size_t bytes = 0;
   for (const auto& producer : producers_) bytes += producer->pending_bytes();
   return bytes;

@@ -78,7 +78,9 @@ class SnapshotJob {
   // So much of it is there already.
   uint64_t written_bytes() const { return written_bytes_; }
   // What commands have changed ahead of the walk, and no Step has taken yet.
-  size_t backlog_bytes() const;
+  size_t untaken_bytes() const;
+  // Made and not written yet, those included.
+  size_t backlog_bytes() const { return untaken_bytes() + gathered_.size() + unwritten_bytes_; }
 
  private:
   enum class Phase : uint8_t { kProducing, kCopyingCold, kFinishing, kDone };

@@ -158,14 +158,16 @@ bool ReplicaService::PaceStreamedCopy() {
   copy_->spool->FreeBefore(sent_bytes);
   const bool has_room = job_->written_bytes() < sent_bytes + kAheadBytesMax;
   if (std::exchange(streamed_bytes_, sent_bytes) != sent_bytes || has_room) streamed_ms_ = MonoMs();
-  if (has_room) return true;
-  // The snapshot keeps the old value of each key that changes before its turn.
+  // The snapshot keeps the old value of each key that changes before its turn. The next step would move
+  // them all into the spool, so they are counted first.
   const uint64_t limit_bytes = parts_.output_limits->Of(ClientClass::kReplica).hard_bytes;
   if (MonoMs() - streamed_ms_ > parts_.options->timeout_s * kMsPerS) {
     streamed_ms_ = MonoMs();
     Disconnect(*slowest, "it has read nothing of its copy for repl-timeout seconds");
-  } else if (limit_bytes > 0 && job_->backlog_bytes() > limit_bytes) {
+  } else if (limit_bytes > 0 && job_->untaken_bytes() > limit_bytes) {
     Disconnect(*slowest, "more of its copy waits than client-output-buffer-limit allows");
+  } else if (has_room) {
+    return true;
   }
   parts_.stream->AwaitMore(parts_.services->keyspace->shard_index());
   return false;
