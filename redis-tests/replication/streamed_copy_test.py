@@ -131,7 +131,7 @@ class StreamedCopyTest(NodesTest):
         fill(primary.link, 40)
         self.ask_for_a_copy(primary)
         deadline = time.monotonic() + 30
-        while primary.info()["connected_slaves"] == "0":  # without a pause, so the socket is not full yet
+        while primary.info("stats")["sync_full"] == "0":  # without a pause, so the socket is not full yet
             self.assertLess(time.monotonic(), deadline)
         primary.ask("DEL", *(f"page:{i}" for i in range(640)))
         await_that(lambda: "more of its copy waits" in primary.told(), primary.told)
