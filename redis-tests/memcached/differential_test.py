@@ -3,10 +3,12 @@
 
 differential_test.py --server PATH [--seed 1] [--batches 300] [--cluster]
 
-CAS values are compared by when each was first seen, and TTLs to the nearest 1000 seconds. Counters are keys of their own and are
-never read, since memcached pads one that has become shorter. ma has no T, which memcached loses when the number becomes longer.
+CAS values are compared by when each was first seen: in a cluster key by key, since two nodes may give two keys the same one.
+TTLs are compared to the nearest 1000 seconds. Counters are keys of their own and are never read, since memcached pads one that has
+become shorter. ma has no T, which memcached loses when the number becomes longer.
 """
 import argparse
+import collections
 import contextlib
 import os
 import random
@@ -24,6 +26,8 @@ from server_under_test import Server
 KEYS = [b"a", b"b", b"c", b"{tag}d", b"k" * 250]
 COUNTERS = [b"n", b"m"]
 NUMBERS = [0, 1, 9, 100, 2**32, 2**63, 2**64 - 1]
+META = (b"mg", b"ms", b"md", b"ma")
+OPAQUE_BYTES = 20
 NOW = int(time.time())
 EXPTIMES = [0, 0, 0, 5000, 30 * 86400, 30 * 86400 + 1, NOW + 100_000]
 MISTAKES = [b"", b"nonsense", b"get", b"GET a", b"touch %s 0" % (b"k" * 251), b"set a 0 0", b"set a x 0 1", b"set a 0 0 -1",
@@ -36,27 +40,52 @@ MISTAKES = [b"", b"nonsense", b"get", b"GET a", b"touch %s 0" % (b"k" * 251), b"
 class Side:
     """A server's connections, and the CAS values that it has shown."""
 
-    def __init__(self, port):
+    def __init__(self, port, by_key):
         self.text, self.binary = Wire(port), Wire(port)
-        self.seen = {0: 0}
+        self.by_key = by_key
+        self.seen = collections.defaultdict(lambda: {0: 0})
+        self.key_of_opaque = {}
         self.text.ask(b"ms first 0\r\n\r\n")  # which takes memcached's CAS value 1
 
-    def cas(self, back):
-        """One of the last, or one that was never given out."""
-        return list(self.seen)[-back] if back < len(self.seen) else 2**62
+    def seen_with(self, key):
+        return self.seen[key[:OPAQUE_BYTES] if self.by_key else b""]
 
-    def number_of(self, cas):
-        return self.seen.setdefault(int(cas), len(self.seen))
+    def cas(self, key, back):
+        """One of the last, or one that was never given out."""
+        seen = self.seen_with(key)
+        return list(seen)[-back] if back < len(seen) else 2**62
+
+    def number_of(self, key, cas):
+        seen = self.seen_with(key)
+        return seen.setdefault(int(cas), len(seen))
+
+    def line(self, line, back):
+        """Fills in the CAS value. By key, a meta request for a CAS value carries its key as the opaque."""
+        head, end, value = line.partition(b"\r\n")
+        words = head.split(b" ")
+        key = words[1] if len(words) > 1 else b""
+        if self.by_key and words[0] in META and b"c" in words[2:]:
+            words = [*(word for word in words if not word.startswith(b"O")), b"O" + key[:OPAQUE_BYTES]]
+        return b" ".join(words).replace(b"@", b"%d" % self.cas(key, back)) + end + value + b"\r\n"
+
+    def packet(self, opcode, key, value, extras, back, opaque):
+        self.key_of_opaque[opaque] = key
+        return packet(opcode, key, value, extras, self.cas(key, back) if back else 0, opaque)
+
+    def numbered(self, found):
+        before, cas, after = found.group("before", "cas", "after")
+        key = re.search(rb"(?:^VALUE | O|$)(\S*)", before + after)[1]
+        return b"%s#%d%s" % (before, self.number_of(key, cas), after)
 
     def run_text(self, requests):
         replies = self.text.ask(b"".join(request(self) for request in requests))
-        replies = re.sub(rb"(?m)^(VALUE \S+ \d+ \d+ |(?:HD|VA|NS|EX|NF)\b.* c)(\d+)",
-                         lambda found: b"%s#%d" % (found[1], self.number_of(found[2])), replies)
+        replies = re.sub(rb"(?m)^(?P<before>VALUE \S+ \d+ \d+ |(?:HD|VA|NS|EX|NF)\b.* c)(?P<cas>\d+)(?P<after>.*)",
+                         self.numbered, replies)
         return re.sub(rb" t(\d+)", lambda found: b" t~%d" % round(int(found[1]), -3), replies)
 
     def run_binary(self, requests):
         replies = self.binary.ask_binary(b"".join(request(self) for request in requests))
-        return [reply._replace(cas=self.number_of(reply.cas)) for reply in replies]
+        return [reply._replace(cas=self.number_of(self.key_of_opaque[reply.opaque], reply.cas)) for reply in replies]
 
 
 def random_value(rng):
@@ -102,7 +131,7 @@ def meta_request(rng):
 
 def text_request(rng):
     line, back = rng.choice([classic_request, meta_request])(rng), rng.choice([1, 1, 2, 5])
-    return lambda side: line.replace(b"@", b"%d" % side.cas(back)) + b"\r\n"
+    return lambda side: side.line(line, back)
 
 
 def binary_request(rng):
@@ -119,7 +148,7 @@ def binary_request(rng):
         ((0x00, 0x0c), key, b"", b""),
         ((0x55,), b"", b"", b"")])
     opcode = rng.choice(opcodes)
-    return lambda side: packet(opcode, key, value, extras, side.cas(back) if back else 0, opaque)
+    return lambda side: side.packet(opcode, key, value, extras, back, opaque)
 
 
 def compare(ours, peer, seed, batches):
@@ -135,7 +164,7 @@ def compare(ours, peer, seed, batches):
             print(f"seed {seed}, batch {batch}", *sent, f"Torc:      {our_replies[shown]}", f"memcached: {peer_replies[shown]}",
                   sep="\n")
             return 1
-    print(f"seed {seed}: {batches} batches with equal replies, {len(ours.seen)} CAS values")
+    print(f"seed {seed}: {batches} batches with equal replies, {sum(map(len, ours.seen.values()))} CAS values")
     return 0
 
 
@@ -160,7 +189,7 @@ def main():
         else:
             port = free_port()
             stack.callback(Server(options.server, "--memcached-port", str(port), "--threads", "2").stop)
-        return compare(Side(port), Side(peer.port), options.seed, options.batches)
+        return compare(Side(port, options.cluster), Side(peer.port, options.cluster), options.seed, options.batches)
 
 
 if __name__ == "__main__":
