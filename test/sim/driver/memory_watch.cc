@@ -35,9 +35,12 @@ uint64_t MemoryWatch::KeyBytes() {
     key_bytes_[i] = key_bytes;
     intent_bytes_[i] = intent_bytes;
   }
-  most_intent_bytes_ =
-      std::max(most_intent_bytes_, std::reduce(intent_bytes_.begin(), intent_bytes_.end()));
-  return std::reduce(key_bytes_.begin(), key_bytes_.end()) + most_intent_bytes_;
+  const uint64_t key_bytes = std::reduce(key_bytes_.begin(), key_bytes_.end());
+  const uint64_t gained_bytes = key_bytes - std::min(key_bytes, last_key_bytes_);
+  last_key_bytes_ = key_bytes;
+  intent_room_bytes_ = std::max(intent_room_bytes_ - std::min(intent_room_bytes_, gained_bytes),
+                                std::reduce(intent_bytes_.begin(), intent_bytes_.end()));
+  return key_bytes + intent_room_bytes_;
 }
 
 void MemoryWatch::Look() {

@@ -19,14 +19,15 @@ class MemoryWatch {
 
  private:
   void Look();
-  // Of one copy of each partition. Intents count with the most that they have taken: keys make room for a
-  // prepared write, also if it is aborted later.
+  // Of one copy of each partition, with intents. Keys make room for a prepared write also if it is aborted
+  // later, so that room counts until keys or intents have filled it again.
   uint64_t KeyBytes();
 
   DriverWorld* world_;
   std::vector<uint64_t> key_bytes_;  // by partition, as their leaders have last said
   std::vector<uint64_t> intent_bytes_;
-  uint64_t most_intent_bytes_ = 0;
+  uint64_t last_key_bytes_ = 0;
+  uint64_t intent_room_bytes_ = 0;
   uint64_t full_bytes_ = 0;
   uint64_t kept_percent_min_ = 0;
   bool is_stopped_ = false;
