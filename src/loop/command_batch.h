@@ -104,8 +104,7 @@ class CommandBatch {
     std::swap(rest->prepared_, prepared_);
     for (const Work& work : std::span(works_).subspan(executing_ + 1)) {
       work.connection->ParseAgainBehind(0);
-      work.connection->input().Settle();
-      take(*work.connection);
+      --served_;
     }
     GiveUpUnserved(take);
     works_.resize(executing_);

@@ -267,7 +267,7 @@ void Replica::PeerLost(NodeId node, MonoUs now) {
   election_at_ = std::max(now, promise_over) + Stagger(state_.options.stagger_us * 2 / 5);
 }
 
-void Replica::CheckpointTaken(LogIndex index, MonoUs now, Output* out, Log in_memory) {
+void Replica::CheckpointTaken(LogIndex index, MonoUs now, Output* out, Trim trim) {
   // A witness has no state: it records where its log begins, if it has forgotten entries since.
   if (state_.IsWitness()) index = state_.checkpoint.index;
   if (index <= state_.recorded || index < state_.checkpoint.index) return;
@@ -275,7 +275,7 @@ void Replica::CheckpointTaken(LogIndex index, MonoUs now, Output* out, Log in_me
     TORC_CHECK(index <= state_.committed, "a checkpoint of committed entries");
   }
   state_.TakeCheckpoint(index, out);
-  if (in_memory == Log::kKept) return Flush(now, out);
+  if (trim == Trim::kLater) return Flush(now, out);
   const uint64_t taken = index.value();
   LogIndex trimmed(taken - std::min(taken, state_.options.log_entries_kept));
   const LogIndex lacking = leader_state_.NeededFrom(index, now);

@@ -90,8 +90,9 @@ class alignas(64) Replica {
   // restarted. A quiescent group has no election timeout, so it depends on this call.
   void PeerLost(NodeId node, MonoUs now);
   // The partition's state at `index` <= committed() is durable, so the log before it may be
-  // compacted. With Log::kKept only the record is written.
-  void CheckpointTaken(LogIndex index, MonoUs now, Output* out, Log in_memory = Log::kReplaced);
+  // compacted. kLater: the log in memory stays whole until another checkpoint.
+  enum class Trim : uint8_t { kNow, kLater };
+  void CheckpointTaken(LogIndex index, MonoUs now, Output* out, Trim trim = Trim::kNow);
   // Drops from memory the committed entries that all members have; the disk keeps them until the
   // next checkpoint. The driver must be able to send a snapshot instead, and looks up no entry up
   // to `applied` again.

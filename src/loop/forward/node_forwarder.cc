@@ -234,9 +234,12 @@ Route NodeForwarder::Reroute(Session& session, const Command& command, Argv argv
   if (session.transaction != nullptr && !command.Has(kNeverQueued)) {
     return is_elsewhere ? Route() : route;  // queued here; EXEC routes the whole queue
   }
-  if (is_elsewhere && !unreached_.empty() && TakesDetour(session, command, argv, route.slot)) {
-    return session.replies.awaited() > 0 ? AwaitReplies(connection)
-                                         : Route{.kind = Route::Kind::kCoordinated};
+  if (is_elsewhere && !unreached_.empty() && session.standalone && IsCutOffFromLeader(route.slot)) {
+    LinkTo(PrimaryOf(route.slot), /*is_shared=*/true);  // to find out when it can be reached again
+    if (MayTakeDetour(session, command, argv)) {
+      return session.replies.awaited() > 0 ? AwaitReplies(connection)
+                                           : Route{.kind = Route::Kind::kCoordinated};
+    }
   }
   if (session.transaction != nullptr && command.Has(kRunsQueue)) {
     return RouteTransaction(connection, command, argv, route);

@@ -97,8 +97,10 @@ class NodeForwarder final : public Forwarder {
   Route RouteLocal(Connection& connection, const Command& command, Route route);
   Route RouteTransaction(Connection& connection, const Command& command, Argv argv, Route route);
   Route RouteWatch(Connection& connection, Argv argv, Route route);
-  // Whether a command for the leader of `slot`, another node, is to be coordinated for lack of a link.
-  bool TakesDetour(const Session& session, const Command& command, Argv argv, int slot);
+  // Whether the leader of `slot`, another node, lives but cannot be reached from here.
+  bool IsCutOffFromLeader(int slot) const;
+  // Whether the command can be coordinated then, which sends it by a third node.
+  bool MayTakeDetour(const Session& session, const Command& command, Argv argv) const;
   // For a command that the leader of its slot, another node, has to run.
   Route Forward(Connection& connection, const Command& command, Argv argv, Route route);
   // The same for a script of a client of standalone-port, which may turn out to need other slots.

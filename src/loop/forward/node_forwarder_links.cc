@@ -32,14 +32,14 @@ NodeLink* NodeForwarder::LinkFor(const Call& call) {
   return link;
 }
 
-bool NodeForwarder::TakesDetour(const Session& session, const Command& command, Argv argv,
-                                int slot) {
+bool NodeForwarder::IsCutOffFromLeader(int slot) const {
   const uint16_t place = PrimaryOf(slot);
-  if (!session.standalone || place == ClusterMap::kNobody || !state_.map().Has(kFeatureDetours))
-    return false;
+  if (place == ClusterMap::kNobody || !state_.map().Has(kFeatureDetours)) return false;
   const ClusterNodeView& node = state_.map().nodes[place];
-  if (node.failed || !unreached_.Has(node.name, NowNs())) return false;
-  LinkTo(place, /*is_shared=*/true);  // to find out when the node can be reached again
+  return !node.failed && unreached_.Has(node.name, NowNs());
+}
+
+bool NodeForwarder::MayTakeDetour(const Session& session, const Command& command, Argv argv) const {
   const cluster::ShardAvailable& available = state_.available;
   if (available.in_use() && !available.AreAllStrong(session.db, command, argv)) return false;
   return command.Has(kRunsQueue) || IsTriedInSlot(session, command) ||

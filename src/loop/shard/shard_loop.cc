@@ -337,8 +337,7 @@ void ShardLoop::ExecuteReady() {
     });
     // Beside a slow script nobody is told of any data.
     if (!serves_busy()) {
-      if (pool_ == nullptr) shard_->SendBroadcasts();
-      log_.HandOver();
+      HandOverEffects();
       if (groups_ != nullptr && (!is_sliced || !batch_.has_unserved())) groups_->HandOver();
     }
     FinishBatch();

@@ -125,6 +125,11 @@ class ShardLoop final : public ConnectionOwner, public BusyHost {
   // Runs commands by `work`, and counts them and their time.
   template <typename Function>
   void Measure(const Function& work);
+  // Tells tracking clients and the log what the commands of the batch have changed.
+  void HandOverEffects() {
+    if (pool_ == nullptr) shard_->SendBroadcasts();
+    log_.HandOver();
+  }
   // What follows once the commands of the batch have run.
   void FinishBatch();
 

@@ -63,8 +63,7 @@ bool ShardLoop::ResumeLongCommand() {
   const bool has_ended = long_command_.Resume();
   if (borrower_.in_turn() && !serves_busy()) borrower_.Return();
   if (has_ended && has_client) {
-    if (pool_ == nullptr) shard_->SendBroadcasts();
-    log_.HandOver();
+    HandOverEffects();
     FinishBatch();
     loop_->PinReads(false);
   }

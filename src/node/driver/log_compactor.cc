@@ -26,8 +26,8 @@ size_t UnrecordedBytesMax(size_t memory_limit_bytes) {
 }
 
 // The receiver of a snapshot needs the entries after it. A restart does not, so the record is written anyway.
-Replica::Log LogAfterRecord(const SnapshotSender& sender, GroupId group) {
-  return sender.Pins(group) ? Replica::Log::kKept : Replica::Log::kReplaced;
+Replica::Trim WhenToTrim(const SnapshotSender& sender, GroupId group) {
+  return sender.Pins(group) ? Replica::Trim::kLater : Replica::Trim::kNow;
 }
 
 bool GoesOn(const ProposalTracker& tracker, Term term) {
@@ -47,7 +47,7 @@ void LogCompactor::CompactLog(Replica* replica, const SnapshotSender& sender, Mo
     // The log on disk still has all of these entries.
     const bool takes_all = PlantedInProtocol().Has(PlantedBug::kCheckpointOfUncommitted);
     replica->CheckpointTaken(takes_all ? replica->log().last_index() : replica->committed(), now,
-                             out, LogAfterRecord(sender, replica->group()));
+                             out, WhenToTrim(sender, replica->group()));
   }
 }
 
@@ -63,7 +63,7 @@ void LogCompactor::CompactAllLogs(const SnapshotSender& sender, MonoUs now) {
   for (const auto& [group, replica] : context_->node->groups().replicas()) {
     if (group == kTopologyGroup) continue;
     replica->CheckpointTaken(replica->committed(), now, context_->node->groups().output(),
-                             LogAfterRecord(sender, group));
+                             WhenToTrim(sender, group));
   }
 }
 

@@ -74,7 +74,7 @@ bool MemoryKeeper::HoldsBackSnapshots() const {
   return bytes > limit / 8;
 }
 
-bool MemoryKeeper::HoldsSnapshot() const {
+bool MemoryKeeper::SnapshotTakesMemory() const {
   for (size_t i = 0; i < shards_.size(); ++i) {
     if (HasUntakenSnapshot(i)) return true;
   }
@@ -359,7 +359,7 @@ bool MemoryKeeper::Look(bool may_cut, MonoUs now) {
     if (std::exchange(peer.is_heard, false)) peer.heard_at = now;
   }
   // Else it would count as writes in flight, and keys would be evicted to keep that much free.
-  if (HoldsSnapshot() && !IsPlanted(DriverBug::kSnapshotTakenForBurst)) NoteMove(now);
+  if (SnapshotTakesMemory() && !IsPlanted(DriverBug::kSnapshotTakenForBurst)) NoteMove(now);
   const AllocatorStats memory = limit == 0 ? AllocatorStats() : parts_.read_memory();
   const auto used = static_cast<int64_t>(memory.allocated_bytes);
   const int64_t log_bytes = LimitLogs(used, may_cut, now);

@@ -108,7 +108,7 @@ class MemoryKeeper {
     return parts_.shards[shard]->to_shard.taken_bytes < shards_[shard].install_bytes;
   }
   // Whether a snapshot takes memory that no shard counts as keys.
-  bool HoldsSnapshot() const;
+  bool SnapshotTakesMemory() const;
   Need NeedOf(const Replica& replica, MonoUs now) const;
   // Returns the memory that the logs use afterwards.
   int64_t LimitLogs(int64_t used_bytes, bool may_cut, MonoUs now);

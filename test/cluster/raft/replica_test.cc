@@ -151,7 +151,7 @@ TEST_CASE("a checkpoint can be recorded while the log stays in memory") {
   const LogIndex base = source.log().base_index();
   const LogIndex committed = source.committed();
   source.CheckpointTaken(committed, cluster.now(), cluster.table(primary).output(),
-                         Replica::Log::kKept);
+                         Replica::Trim::kLater);
   cluster.Settle();
   CHECK(source.log().base_index() == base);
   cluster.Restart(primary);
