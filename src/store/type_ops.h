@@ -9,7 +9,6 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <span>
 #include <string_view>
 
 #include "base/cluster_version.h"
@@ -74,9 +73,6 @@ class ClonedValue {
   // Lets go of about `items_max` items without writing them; returns whether there are more.
   virtual bool FreeSome(size_t items_max) = 0;
 };
-
-// Takes one command, the name first: what TypeOps::rebuild calls.
-using CommandSink = std::function<void(std::span<const std::string_view> argv)>;
 
 struct TypeOps {
   std::string_view name;  // what INFO counts its keys under, and as a rule what TYPE returns
@@ -143,7 +139,7 @@ struct TypeOps {
   bool (*relocate)(Entry* entry, BlockMover& mover, uint64_t* place, size_t items_max) = nullptr;
 
   // --- On disk: types/<type>/<type>_codec.cc. Examples: types/string/string_codec.cc. None of them
-  // knows the key's expiry, access clock or database; rebuild alone names the key.
+  // knows the key, its expiry, access clock or database.
 
   // The RDB types (bits 1 << number, see persist/rdb_format.h) that `load` reads.
   uint32_t rdb_types;
@@ -174,10 +170,6 @@ struct TypeOps {
   // Clones a value that is too large to be written in one go (some 64 KiB; always a tree): O(1).
   // Null, or a null result: the value is small, `save` is quick.
   std::unique_ptr<ClonedValue> (*clone)(const Entry& entry);
-  // Emits commands that make an equal value under this entry's key, of at most some 64 elements
-  // each: RPUSH, SADD, HSET, ZADD. For logs in command form and for debugging. Null: no commands
-  // but RESTORE make such a value.
-  void (*rebuild)(const Entry& entry, const CommandSink& emit);
 };
 
 // What TYPE returns for an entry of this type.

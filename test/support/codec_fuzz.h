@@ -56,11 +56,6 @@ inline int FuzzCodec(const TypeOps& ops, const uint8_t* data, size_t size_bytes)
   TORC_CHECK(ops.length(*entry) > 0, "what is empty is not loaded");
   (void)ops.outside_bytes(*entry);
   TORC_CHECK(!ops.encoding(*entry).empty(), "an encoding has a name");
-  if (ops.rebuild != nullptr) {
-    ops.rebuild(*entry, [](std::span<const std::string_view> argv) {
-      TORC_CHECK(argv.size() >= 2, "a command and a key");
-    });
-  }
   Buffer out;
   WritePayload(ops, *entry, &out);
   const std::string_view value = out.view().substr(1, out.size() - 1 - kPayloadFooterBytes);

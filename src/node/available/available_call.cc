@@ -39,22 +39,6 @@ bool FitsValue(std::string_view value) {
   return value.size() <= available::kValueBytesMax;
 }
 
-// A string has one, without a name.
-Words AllPartsOf(const TypeOps& ops, const Entry& entry) {
-  if (entry.type() == ValueType::kString) return {""};
-  Words names;
-  std::vector<std::string_view> scratch;
-  ops.rebuild(entry, [&](Argv argv) {
-    PartWords parts = PartWords::kNone;
-    if (argv[0] == "HSET") parts = PartWords::kPairs;
-    if (argv[0] == "SADD") parts = PartWords::kEach;
-    if (argv[0] == "ZADD") parts = PartWords::kScored;
-    for (const std::string_view name : PartsNamedBy(parts, argv, &scratch))
-      names.emplace_back(name);
-  });
-  return names;
-}
-
 }  // namespace
 
 AvailableCall::AvailableCall(const Parts& parts, const CommandContext& outer)
@@ -239,7 +223,7 @@ std::string_view AvailableCall::Replace(KeyName key) {
   if (!kind) return kTypeNotMerged;
   if (kind == Kind::kString && IsItem(*entry))
     return "ERR an available key keeps no flags or CAS value";
-  const Words names = AllPartsOf(values_.keyspace().ops(*entry), *entry);
+  const Words names = PartNamesOf(*entry);
   for (const std::string& name : names) {
     if (!FitsName(key, name) || !FitsValue(PartOf(*entry, name)->bytes)) return kItemTooLarge;
   }

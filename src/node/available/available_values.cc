@@ -100,6 +100,25 @@ std::optional<PartValue> PartOf(const Entry& entry, std::string_view field) {
   return part;
 }
 
+std::vector<std::string> PartNamesOf(const Entry& entry) {
+  if (entry.type() == ValueType::kString) return {""};
+  std::vector<std::string> names;
+  const auto add = [&](const CompactElement& name) {
+    names.emplace_back(CompactText(name).view());
+    return true;
+  };
+  if (entry.type() == ValueType::kSet) {
+    SetView(entry).ForEach(add);
+  } else if (entry.type() == ValueType::kHash) {
+    HashView(entry).ForEach(
+        [&](const RecordView& records, RecordView::Place at) { return add(records.Key(at)); });
+  } else {
+    for (ZsetWalk at(ZsetView(entry), 0, ZsetWalk::Direction::kForward); !at.AtEnd(); at.Next())
+      add(at.element().member);
+  }
+  return names;
+}
+
 AvailableValues::AvailableValues(available::Coordinator* coordinator, EngineOptions* options,
                                  const ProcessServices& process)
     : coordinator_(coordinator),

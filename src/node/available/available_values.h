@@ -43,6 +43,8 @@ struct PartValue {
 };
 // Nothing if the entry has no such field or member.
 std::optional<PartValue> PartOf(const Entry& entry, std::string_view field);
+// Its fields or members. A string has one part, without a name.
+std::vector<std::string> PartNamesOf(const Entry& entry);
 inline UnixMs ExpiryOf(const Entry& entry) {
   return UnixMs(entry.has_expiry() ? std::max<int64_t>(entry.expiry_ms(), 1) : 0);
 }

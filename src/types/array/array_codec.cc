@@ -5,7 +5,6 @@
 #include <cmath>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "base/text.h"
 #include "persist/rdb_format.h"
@@ -123,26 +122,6 @@ std::unique_ptr<ClonedValue> CloneArray(const Entry& entry) {
   constexpr size_t kSmallBytesMax = 64 << 10;
   if (ArrayOf(entry).size_bytes() <= kSmallBytesMax) return nullptr;
   return std::make_unique<ClonedArray>(ArrayOf(entry));
-}
-
-void RebuildArray(const Entry& entry, const CommandSink& emit) {
-  constexpr size_t kElementsMax = 64;
-  const ArrayValue& array = ArrayOf(entry);
-  std::vector<std::string_view> argv = {"ARMSET", entry.key()};
-  std::array<std::string, kElementsMax> indexes;
-  uint64_t done = 0;
-  array.ForEachIn({}, [&](const ArrayElement& element) {
-    argv.emplace_back(indexes[done++ % kElementsMax] = std::to_string(element.index()));
-    argv.push_back(element.value());
-    if (done % kElementsMax == 0 || done == array.count()) {
-      emit(argv);
-      argv.resize(2);
-    }
-    return true;
-  });
-  if (array.next_index == 0) return;
-  const std::string next = std::to_string(array.next_index);
-  emit(std::array<std::string_view, 3>{"ARSEEK", entry.key(), next});
 }
 
 }  // namespace torc

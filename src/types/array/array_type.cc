@@ -43,7 +43,6 @@ const TypeOps kArrayType = {
     .save = SaveArray,
     .load = LoadArray,
     .save_whole = SaveArrayWhole,
-    .clone = CloneArray,
-    .rebuild = RebuildArray};
+    .clone = CloneArray};
 
 }  // namespace torc

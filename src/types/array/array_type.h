@@ -22,6 +22,5 @@ void SaveArray(const Entry& entry, RdbWriter& writer);
 int SaveArrayWhole(const Entry& entry, RdbWriter& writer);
 LoadedValue LoadArray(uint8_t rdb_type, RdbReader& reader, const ValueLimits& limits);
 std::unique_ptr<ClonedValue> CloneArray(const Entry& entry);
-void RebuildArray(const Entry& entry, const CommandSink& emit);
 
 }  // namespace torc

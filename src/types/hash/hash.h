@@ -151,6 +151,5 @@ int SaveHashWhole(const Entry& entry, RdbWriter& writer);
 bool LoadHashDeadline(Entry* entry, std::string_view field, int64_t deadline_ms);
 LoadedValue LoadHash(uint8_t rdb_type, RdbReader& reader, const ValueLimits& limits);
 std::unique_ptr<ClonedValue> CloneHash(const Entry& entry);
-void RebuildHash(const Entry& entry, const CommandSink& emit);
 
 }  // namespace torc

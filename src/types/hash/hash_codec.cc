@@ -10,9 +10,7 @@
 //   22  of Valkey 9: count, then field, value, deadline (8 bytes, -1 for none)
 
 #include <algorithm>
-#include <array>
 #include <string>
-#include <vector>
 
 #include "persist/cloned_trie.h"
 #include "persist/part_deadlines.h"
@@ -213,32 +211,6 @@ std::unique_ptr<ClonedValue> CloneHash(const Entry& entry) {
   const HashView hash(entry);
   if (!hash.is_trie() || hash.allocated_bytes() < kLargeBytes) return nullptr;
   return CloneTrie(hash.trie(), TrieRecords::kKeysAndValues);
-}
-
-void RebuildHash(const Entry& entry, const CommandSink& emit) {
-  constexpr size_t kFieldsMax = 64;
-  std::vector<std::string> words;
-  const auto flush = [&] {
-    std::vector<std::string_view> argv = {"HSET", entry.key()};
-    argv.insert(argv.end(), words.begin(), words.end());
-    emit(argv);
-    words.clear();
-  };
-  HashView(entry).ForEach([&](const RecordView& records, RecordView::Place at) {
-    words.emplace_back(CompactText(records.Key(at)).view());
-    words.emplace_back(CompactText(records.Value(at)).view());
-    if (words.size() == kFieldsMax * 2) flush();
-    return true;
-  });
-  if (!words.empty()) flush();
-  HashView(entry).ForEach([&](const RecordView& records, RecordView::Place at) {
-    if (records.Rank(at) == kUnranked) return true;
-    const CompactText field(records.Key(at));
-    const DecimalText deadline_ms(records.Rank(at));
-    emit(std::array<std::string_view, 6>{"HPEXPIREAT", entry.key(), deadline_ms.view(), "FIELDS",
-                                         "1", field.view()});
-    return true;
-  });
 }
 
 }  // namespace torc

@@ -96,7 +96,6 @@ const TypeOps kHashType = {.name = "hash",
                            .save = SaveHash,
                            .load = LoadHash,
                            .save_whole = SaveHashWhole,
-                           .clone = CloneHash,
-                           .rebuild = RebuildHash};
+                           .clone = CloneHash};
 
 }  // namespace torc

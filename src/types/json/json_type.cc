@@ -2,8 +2,6 @@
 
 #include "types/json/json_type.h"
 
-#include <array>
-
 #include "base/cluster_version.h"
 #include "base/hash.h"
 #include "persist/rdb_format.h"
@@ -39,12 +37,6 @@ bool RelocateJson(Entry* entry, BlockMover& mover, uint64_t* /*place*/, size_t /
   return false;
 }
 
-void RebuildJson(const Entry& entry, const CommandSink& emit) {
-  Buffer text;
-  AppendJsonText(JsonOf(entry), &text);
-  emit(std::array<std::string_view, 4>{"JSON.SET", entry.key(), "$", text.view()});
-}
-
 }  // namespace
 
 const TypeOps kJsonType = {
@@ -66,7 +58,6 @@ const TypeOps kJsonType = {
     .rdb_type = [](const Entry&) { return static_cast<uint8_t>(RdbType::kModule); },
     .save = SaveJson,
     .load = LoadJson,
-    .clone = CloneJson,
-    .rebuild = RebuildJson};
+    .clone = CloneJson};
 
 }  // namespace torc

@@ -176,7 +176,6 @@ uint8_t ListRdbType(const Entry& entry);
 void SaveList(const Entry& entry, RdbWriter& writer);
 LoadedValue LoadList(uint8_t rdb_type, RdbReader& reader, const ValueLimits& limits);
 std::unique_ptr<ClonedValue> CloneList(const Entry& entry);
-void RebuildList(const Entry& entry, const CommandSink& emit);
 
 extern const TypeOps kListType;
 

@@ -1,9 +1,7 @@
 // Lists on disk: RDB type 18, listpacks one after the other, each a block. Read: that; type 14, the
 // same of ziplists; type 10, one ziplist; type 1, the elements one by one.
 
-#include <array>
 #include <string>
-#include <vector>
 
 #include "base/bytes.h"
 #include "persist/rdb_format.h"
@@ -152,23 +150,6 @@ std::unique_ptr<ClonedValue> CloneList(const Entry& entry) {
   if (ListView(entry).small()) return nullptr;
   const auto* large = static_cast<const LargeList*>(entry.value_box());
   return std::make_unique<ClonedList>(large->tree.Clone(), large->block_count);
-}
-
-void RebuildList(const Entry& entry, const CommandSink& emit) {
-  constexpr size_t kElementsMax = 64;
-  std::vector<std::string> texts;
-  const auto flush = [&] {
-    std::vector<std::string_view> argv = {"RPUSH", entry.key()};
-    argv.insert(argv.end(), texts.begin(), texts.end());
-    emit(argv);
-    texts.clear();
-  };
-  for (ListWalk walk(ListView(entry), 0, ListWalk::Direction::kForward); !walk.AtEnd();
-       walk.Next()) {
-    texts.emplace_back(PackedText(walk.element()).view());
-    if (texts.size() == kElementsMax) flush();
-  }
-  if (!texts.empty()) flush();
 }
 
 }  // namespace torc

@@ -101,7 +101,6 @@ const TypeOps kListType = {
     .rdb_type = ListRdbType,
     .save = SaveList,
     .load = LoadList,
-    .clone = CloneList,
-    .rebuild = RebuildList};
+    .clone = CloneList};
 
 }  // namespace torc

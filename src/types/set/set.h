@@ -169,6 +169,5 @@ void SaveSetDeadlines(const Entry& entry, RdbWriter& writer);
 int SaveSetWhole(const Entry& entry, RdbWriter& writer);
 LoadedValue LoadSet(uint8_t rdb_type, RdbReader& reader, const ValueLimits& limits);
 std::unique_ptr<ClonedValue> CloneSet(const Entry& entry);
-void RebuildSet(const Entry& entry, const CommandSink& emit);
 
 }  // namespace torc

@@ -2,9 +2,6 @@
 // Redis 7.2). Deadlines of members stand behind them (persist/part_deadlines.h), in DUMP's payload too.
 
 #include <algorithm>
-#include <array>
-#include <string>
-#include <vector>
 
 #include "persist/cloned_trie.h"
 #include "persist/part_deadlines.h"
@@ -140,28 +137,6 @@ std::unique_ptr<ClonedValue> CloneSet(const Entry& entry) {
     return nullptr;
   }
   return CloneTrie(set.trie(), TrieRecords::kKeys);
-}
-
-void RebuildSet(const Entry& entry, const CommandSink& emit) {
-  constexpr size_t kMembersMax = 64;
-  std::vector<std::string> members;
-  const auto flush = [&] {
-    std::vector<std::string_view> argv = {"SADD", entry.key()};
-    argv.insert(argv.end(), members.begin(), members.end());
-    emit(argv);
-    members.clear();
-  };
-  SetView(entry).ForEach([&](const CompactElement& member) {
-    members.emplace_back(CompactText(member).view());
-    if (members.size() == kMembersMax) flush();
-    return true;
-  });
-  if (!members.empty()) flush();
-  SetView(entry).ForEachDeadline([&](const CompactElement& member, int64_t deadline_ms) {
-    emit(std::array<std::string_view, 4>{"FIELDPEXPIREAT", entry.key(),
-                                         DecimalText(deadline_ms).view(),
-                                         CompactText(member).view()});
-  });
 }
 
 }  // namespace torc

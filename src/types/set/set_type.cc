@@ -100,7 +100,6 @@ const TypeOps kSetType = {.name = "set",
                           .save = SaveSet,
                           .load = LoadSet,
                           .save_whole = SaveSetWhole,
-                          .clone = CloneSet,
-                          .rebuild = RebuildSet};
+                          .clone = CloneSet};
 
 }  // namespace torc

@@ -65,7 +65,6 @@ const TypeOps kSketchType = {
     .rdb_type = [](const Entry&) { return static_cast<uint8_t>(RdbType::kModule); },
     .save = SaveSketch,
     .load = LoadSketch,
-    .clone = CloneSketch,
-    .rebuild = nullptr};
+    .clone = CloneSketch};
 
 }  // namespace torc

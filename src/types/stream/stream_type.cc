@@ -105,7 +105,6 @@ const TypeOps kStreamType = {
     .beside_name = kStreamProducersField,
     .load_beside = LoadStreamBeside,
     .save_whole = SaveStreamWhole,
-    .clone = CloneStream,
-    .rebuild = RebuildStream};
+    .clone = CloneStream};
 
 }  // namespace torc

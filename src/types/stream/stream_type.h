@@ -23,7 +23,5 @@ int SaveStreamWhole(const Entry& entry, RdbWriter& writer);
 // --- stream_load.cc
 LoadedValue LoadStream(uint8_t rdb_type, RdbReader& reader, const ValueLimits& limits);
 const char* LoadStreamBeside(Entry* entry, std::string_view value);
-// --- stream_rebuild.cc
-void RebuildStream(const Entry& entry, const CommandSink& emit);
 
 }  // namespace torc

@@ -557,7 +557,6 @@ const TypeOps kStringType = {.name = "string",
                              .load = LoadString,
                              .save_beside = SaveStringBeside,
                              .save_whole = SaveStringWhole,
-                             .clone = CloneString,
-                             .rebuild = RebuildString};
+                             .clone = CloneString};
 
 }  // namespace torc

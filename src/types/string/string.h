@@ -141,7 +141,6 @@ void SaveStringBeside(const Entry& entry, RdbWriter& writer);
 int SaveStringWhole(const Entry& entry, RdbWriter& writer);
 LoadedValue LoadString(uint8_t rdb_type, RdbReader& reader, const ValueLimits& limits);
 std::unique_ptr<ClonedValue> CloneString(const Entry& entry);
-void RebuildString(const Entry& entry, const CommandSink& emit);
 
 // --- By key (string_access.cc) ---
 

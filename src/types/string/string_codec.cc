@@ -1,8 +1,6 @@
 // Strings on disk: RDB type 0, one string. An item's header is an AUX field that follows it.
 
-#include <array>
 #include <cstring>
-#include <string>
 
 #include "base/bytes.h"
 #include "base/memory.h"
@@ -118,16 +116,6 @@ LoadedValue LoadString(uint8_t /*rdb_type*/, RdbReader& reader, const ValueLimit
     return {};
   }
   return header.empty() ? value : WithItemHeader(value, header, &reader.scratch());
-}
-
-void RebuildString(const Entry& entry, const CommandSink& emit) {
-  const StringView value(entry);
-  emit(std::array<std::string_view, 3>{"SET", entry.key(), value.text()});
-  const ItemHeader header = ItemHeaderOf(entry);
-  if (header.empty()) return;
-  emit(std::array<std::string_view, 5>{"MC.MARK", entry.key(), DecimalText(header.flags).view(),
-                                       DecimalText::Unsigned(header.cas).view(),
-                                       DecimalText(header.marks).view()});
 }
 
 }  // namespace torc

@@ -125,7 +125,6 @@ const TypeOps kSuggestionsType = {
     .rdb_type = [](const Entry&) { return static_cast<uint8_t>(RdbType::kModule); },
     .save = SaveSuggestions,
     .load = LoadSuggestions,
-    .clone = CloneSuggestions,
-    .rebuild = nullptr};
+    .clone = CloneSuggestions};
 
 }  // namespace torc

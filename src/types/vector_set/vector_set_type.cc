@@ -48,7 +48,6 @@ const TypeOps kVectorSetType = {
     .rdb_type = [](const Entry&) { return static_cast<uint8_t>(RdbType::kModule); },
     .save = SaveVectorSet,
     .load = LoadVectorSet,
-    .clone = CloneVectorSet,
-    .rebuild = nullptr};
+    .clone = CloneVectorSet};
 
 }  // namespace torc

@@ -172,7 +172,6 @@ uint8_t ZsetRdbType(const Entry& entry);
 void SaveZset(const Entry& entry, RdbWriter& writer);
 LoadedValue LoadZset(uint8_t rdb_type, RdbReader& reader, const ValueLimits& limits);
 std::unique_ptr<ClonedValue> CloneZset(const Entry& entry);
-void RebuildZset(const Entry& entry, const CommandSink& emit);
 
 extern const TypeOps kZsetType;
 

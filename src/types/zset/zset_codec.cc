@@ -2,10 +2,8 @@
 // large one as type 5, members with binary scores. Read: these; type 12, a ziplist; type 3, scores
 // as text.
 
-#include <array>
 #include <cmath>
 #include <string>
-#include <vector>
 
 #include "base/text.h"
 #include "persist/rdb_format.h"
@@ -161,25 +159,6 @@ std::unique_ptr<ClonedValue> CloneZset(const Entry& entry) {
   if (zset.small()) return nullptr;
   return std::make_unique<ClonedZset>(zset.large().by_score.Clone(),
                                       zset.large().by_member.Clone());
-}
-
-void RebuildZset(const Entry& entry, const CommandSink& emit) {
-  constexpr size_t kElementsMax = 64;
-  std::vector<std::string> texts;
-  const auto flush = [&] {
-    std::vector<std::string_view> argv = {"ZADD", entry.key()};
-    argv.insert(argv.end(), texts.begin(), texts.end());
-    emit(argv);
-    texts.clear();
-  };
-  for (ZsetWalk walk(ZsetView(entry), 0, ZsetWalk::Direction::kForward); !walk.AtEnd();
-       walk.Next()) {
-    const ZsetElement element = walk.element();
-    texts.emplace_back(DoubleText(element.score).view());
-    texts.emplace_back(CompactText(element.member).view());
-    if (texts.size() == 2 * kElementsMax) flush();
-  }
-  if (!texts.empty()) flush();
 }
 
 }  // namespace torc

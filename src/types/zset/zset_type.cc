@@ -86,7 +86,6 @@ const TypeOps kZsetType = {
     .rdb_type = ZsetRdbType,
     .save = SaveZset,
     .load = LoadZset,
-    .clone = CloneZset,
-    .rebuild = RebuildZset};
+    .clone = CloneZset};
 
 }  // namespace torc

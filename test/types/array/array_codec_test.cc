@@ -24,16 +24,13 @@ TEST_CASE("a payload of Redis 8.8 is read, with elements of all four forms") {
                {RdbType::kArray}, [](const Entry& entry) { ArrayOf(entry).CheckInvariants(); });
 }
 
-TEST_CASE("a large array is saved, rebuilt by commands, and saved in slices while it changes") {
+TEST_CASE("a large array is saved whole, and in slices while it changes") {
   EngineHarness engine;
   for (size_t i = 0; i < 3000; ++i) {
     engine.RunArgs({"ARSET", "a", std::to_string(i * i), std::string(i % 200, 'v')});
   }
   engine.Run("ARSEEK a 18446744073709551615");
   CheckRoundTrip(kArrayType, engine, "a");
-  EngineHarness other;
-  kArrayType.rebuild(EntryOf(engine, "a"), [&](auto argv) { other.client().RunArgs(argv); });
-  CHECK(other.keyspace().Digest() == engine.keyspace().Digest());
   CheckCloned(kArrayType, engine, "a", [&](int step) {
     engine.RunArgs({"ARDELRANGE", "a", "0", std::to_string(step * 1000)});
     engine.RunArgs({"ARSET", "a", std::to_string(step * 50'000), "another value"});

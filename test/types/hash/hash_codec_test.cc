@@ -162,18 +162,5 @@ TEST_CASE("damaged bytes are an error or another hash, never a crash") {
   }
 }
 
-TEST_CASE("rebuilding gives commands that make the hash again, deadlines included") {
-  EngineHarness engine;
-  EngineHarness other;
-  MakeLarge(engine, "large", 500);
-  engine.Run("HEXPIRE large 100 FIELDS 2 field:1 field:77");
-  kHashType.rebuild(EntryOf(engine, "large"), [&](std::span<const std::string_view> argv) {
-    CHECK(argv.size() <= 130);
-    other.client().RunArgs(argv);
-  });
-  CHECK(kHashType.digest(EntryOf(engine, "large"), 7) ==
-        kHashType.digest(EntryOf(other, "large"), 7));
-}
-
 }  // namespace
 }  // namespace torc

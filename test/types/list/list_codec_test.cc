@@ -146,20 +146,5 @@ TEST_CASE("damaged lists are errors, whatever byte is changed or missing") {
   }
 }
 
-TEST_CASE("a list is rebuilt by RPUSH of at most 64 elements") {
-  const std::vector<std::string> texts = SomeTexts(150);
-  const std::string plain = AsPlainList(texts);
-  RdbReader reader(plain);
-  Loaded list(LoadList(static_cast<uint8_t>(RdbType::kList), reader, {}));
-  std::vector<std::string> pushed;
-  RebuildList(list.entry(), [&](std::span<const std::string_view> argv) {
-    CHECK(argv.size() <= 66);
-    CHECK(argv[0] == "RPUSH");
-    CHECK(argv[1] == "k");
-    pushed.insert(pushed.end(), argv.begin() + 2, argv.end());
-  });
-  CHECK(pushed == texts);
-}
-
 }  // namespace
 }  // namespace torc

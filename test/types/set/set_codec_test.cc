@@ -72,20 +72,5 @@ TEST_CASE("damaged bytes are an error or another set, never a crash") {
   }
 }
 
-TEST_CASE("rebuilding gives commands that make the set again") {
-  EngineHarness engine;
-  EngineHarness other;
-  MakeLarge(engine, "large", 500);
-  int commands = 0;
-  kSetType.rebuild(EntryOf(engine, "large"), [&](std::span<const std::string_view> argv) {
-    CHECK(argv.size() <= 66);
-    other.client().RunArgs(argv);
-    ++commands;
-  });
-  CHECK(commands == 8);
-  CHECK(kSetType.digest(EntryOf(engine, "large"), 7) ==
-        kSetType.digest(EntryOf(other, "large"), 7));
-}
-
 }  // namespace
 }  // namespace torc

@@ -203,22 +203,5 @@ TEST_CASE("damaged streams are refused or are some stream, and never more than t
   }
 }
 
-TEST_CASE("commands that rebuild a stream name its entries, figures and groups") {
-  const auto holder = Load(RdbType::kStreamListpacks2, Unhex(kWrittenBy70));
-  REQUIRE(holder != nullptr);
-  std::vector<std::string> lines;
-  kStreamType.rebuild(holder->entry(), [&](std::span<const std::string_view> argv) {
-    std::string line;
-    for (const std::string_view word : argv) line += (line.empty() ? "" : " ") + std::string(word);
-    lines.push_back(line);
-  });
-  REQUIRE(lines.size() == 12);
-  CHECK(lines[0] == "XADD key 1-1 name ann age 33");
-  CHECK(lines[3] == "XSETID key 6-1 ENTRIESADDED 5 MAXDELETEDID 6-1");
-  CHECK(lines[4] == "XGROUP CREATE key g1 5-7 ENTRIESREAD -1");
-  CHECK(lines[5] == "XGROUP CREATECONSUMER key g1 c1");
-  CHECK(lines[7] == "XCLAIM key g1 c1 0 1-1 TIME 1600000000000 RETRYCOUNT 7 JUSTID FORCE");
-}
-
 }  // namespace
 }  // namespace torc

@@ -149,17 +149,5 @@ TEST_CASE("damaged sorted sets are errors, whatever byte is changed or missing")
   }
 }
 
-TEST_CASE("a sorted set is rebuilt by ZADD of at most 64 members") {
-  bool ok = false;
-  Loaded zset(Load(RdbType::kSortedSet, AsBinary(SomePairs(150)), &ok));
-  size_t words = 0;
-  RebuildZset(zset.entry(), [&](std::span<const std::string_view> argv) {
-    CHECK(argv.size() <= 2 + 128);
-    CHECK(argv[0] == "ZADD");
-    words += argv.size() - 2;
-  });
-  CHECK(words == 2 * 151);
-}
-
 }  // namespace
 }  // namespace torc
