@@ -264,7 +264,7 @@ struct CommandSpec {
   std::string_view since = {};
   std::string_view help_since = "5.0.0";  // of a container: since when it has HELP
   uint32_t flags = 0;
-  uint32_t acl = 0;               // declared AclCategory bits
+  uint32_t acl = 0;               // AclCategory bits beyond those of its flags and data type
   std::array<KeySpec, 3> keys{};  // unused ones have Begin::kNone
   // The argument that names a part (field, member) of its first key's value: where a batch of
   // commands is prefetched, that part is too. 0: none that is worth it; of a collection the

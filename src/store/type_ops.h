@@ -94,7 +94,7 @@ struct TypeOps {
   // Of a string: what STRLEN returns. Else null.
   size_t (*text_bytes)(const Entry& entry) = nullptr;
   // What OBJECT REFCOUNT returns: 1, or INT32_MAX for what Redis shares between keys.
-  int64_t (*reference_count)(const Entry& entry);
+  int64_t (*reference_count)(const Entry& entry) = [](const Entry&) { return int64_t{1}; };
   // A hash of the logical value, independent of encoding and of internal order.
   uint64_t (*digest)(const Entry& entry, uint64_t seed);
 

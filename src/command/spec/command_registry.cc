@@ -68,6 +68,41 @@ constexpr FlagName kCategoryNames[] = {
     {kAclSearch, "@search"},
 };
 
+struct GroupRow {
+  std::string_view name;
+  uint32_t category = 0;  // that all commands of a data type have
+};
+
+// In the order of Group.
+constexpr GroupRow kGroupRows[] = {
+    {"generic"},
+    {"string", kAclString},
+    {"list", kAclList},
+    {"set", kAclSet},
+    {"sorted-set", kAclSortedSet},
+    {"hash", kAclHash},
+    {"pubsub"},
+    {"transactions"},
+    {"connection"},
+    {"server"},
+    {"scripting"},
+    {"hyperloglog", kAclHyperLogLog},
+    {"cluster"},
+    {"geo", kAclGeo},
+    {"stream", kAclStream},
+    {"bitmap", kAclBitmap},
+    {"array", kAclArray},
+    {"bf", kAclBloom},
+    {"cf", kAclCuckoo},
+    {"cms", kAclCountMin},
+    {"topk", kAclTopK},
+    {"tdigest", kAclTDigest},
+    {"json", kAclJson},
+    {"search"},
+    {"vector_set"},
+    {"suggestion"},
+};
+
 template <size_t kCount>
 std::vector<std::string_view> NamesOf(const FlagName (&names)[kCount], uint32_t bits) {
   std::vector<std::string_view> out;
@@ -114,13 +149,7 @@ std::vector<std::string_view> AclCategoryNames(uint32_t categories) {
 }
 
 std::string_view GroupName(Group group) {
-  static constexpr std::string_view kNames[] = {
-      "generic",      "string",     "list",   "set",        "sorted-set",  "hash",    "pubsub",
-      "transactions", "connection", "server", "scripting",  "hyperloglog", "cluster", "geo",
-      "stream",       "bitmap",     "array",  "bf",         "cf",          "cms",     "topk",
-      "tdigest",      "json",       "search", "vector_set", "suggestion",
-  };
-  return kNames[static_cast<size_t>(group)];
+  return kGroupRows[static_cast<size_t>(group)].name;
 }
 
 CommandRegistry::CommandRegistry() : index_(kIndexSize) {}
@@ -177,10 +206,12 @@ bool IsOfCollections(Group group) {
 
 }  // namespace
 
-void CommandRegistry::Add(const CommandSpec& spec, Handler handler, FlagsOfCall flags_of_call,
+void CommandRegistry::Add(CommandSpec spec, Handler handler, FlagsOfCall flags_of_call,
                           ReadAhead read_ahead) {
   // Before the command is among those that are searched.
   TORC_CHECK(!spec.parent.empty() || Find(spec.name) == nullptr, "a command is registered once");
+  // As in Redis, a container is in no data type's category.
+  if (handler != nullptr) spec.acl |= kGroupRows[static_cast<size_t>(spec.group)].category;
   Command& command = commands_.emplace_back();
   command.spec = spec;
   if (HasMovableKeys(spec)) command.spec.flags |= kMovableKeys;

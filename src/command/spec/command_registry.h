@@ -113,7 +113,7 @@ class CommandRegistry {
 
   // Adds a command; of a container without a handler of its own, the handler is null. Names are
   // unique.
-  void Add(const CommandSpec& spec, Handler handler, FlagsOfCall flags_of_call = nullptr,
+  void Add(CommandSpec spec, Handler handler, FlagsOfCall flags_of_call = nullptr,
            ReadAhead read_ahead = nullptr);
   // Of the command that was added last.
   void Needs(ValueNeedOfCall need) { commands_.back().value_need = need; }

@@ -46,7 +46,6 @@ constexpr CommandSpec ListPopSpec(std::string_view name, std::string_view summar
   spec.group = Group::kList;
   spec.since = "2.0.0";
   spec.flags = kPopFlags;
-  spec.acl = kAclList;
   spec.keys = {KeyRange(1, -2, 1, kKeyReadWrite | kKeyAccess | kKeyDelete)};
   spec.syntax = "key [key ...] timeout";
   spec.complexity = "O(N) with N the number of keys";
@@ -97,7 +96,6 @@ constexpr CommandSpec kBlmove = {
     .group = Group::kList,
     .since = "6.2.0",
     .flags = kPopFlags | kDenyOom,
-    .acl = kAclList,
     .keys = {OneKey(1, kKeyReadWrite | kKeyAccess | kKeyDelete),
              OneKey(2, kKeyReadWrite | kKeyInsert)},
     .syntax = "source destination <LEFT | RIGHT> <LEFT | RIGHT> timeout",
@@ -131,7 +129,6 @@ constexpr CommandSpec kBlmovem = {
     .group = Group::kList,
     .since = "8.10.0",
     .flags = kPopFlags | kDenyOom,
-    .acl = kAclList,
     .keys = {OneKey(1, kKeyReadWrite | kKeyAccess | kKeyDelete),
              OneKey(2, kKeyReadWrite | kKeyInsert)},
     .syntax =
@@ -154,7 +151,6 @@ constexpr CommandSpec kBrpoplpush = {
     .group = Group::kList,
     .since = "2.2.0",
     .flags = kPopFlags | kDenyOom,
-    .acl = kAclList,
     .keys = {OneKey(1, kKeyReadWrite | kKeyAccess | kKeyDelete),
              OneKey(2, kKeyReadWrite | kKeyInsert)},
     .syntax = "source destination timeout",
@@ -174,7 +170,6 @@ constexpr CommandSpec kBlmpop = {
     .group = Group::kList,
     .since = "7.0.0",
     .flags = kPopFlags,
-    .acl = kAclList,
     .keys = {CountedKeys(2, kKeyReadWrite | kKeyAccess | kKeyDelete)},
     .syntax = "timeout numkeys key [key ...] <LEFT | RIGHT> [COUNT count]",
     .complexity = "O(N+M) with N the number of keys and M the number of elements taken",

@@ -50,7 +50,6 @@ constexpr CommandSpec ZsetPopSpec(std::string_view name, std::string_view summar
   spec.group = Group::kSortedSet;
   spec.since = "5.0.0";
   spec.flags = kWrite | kFast | kBlocking;
-  spec.acl = kAclSortedSet;
   spec.keys = {KeyRange(1, -2, 1, kKeyReadWrite | kKeyAccess | kKeyDelete)};
   spec.syntax = "key [key ...] timeout";
   spec.complexity = "O(log(N)) with N the number of elements in the sorted set";
@@ -80,7 +79,6 @@ constexpr CommandSpec kBzmpop = {
     .group = Group::kSortedSet,
     .since = "7.0.0",
     .flags = kWrite | kBlocking,
-    .acl = kAclSortedSet,
     .keys = {CountedKeys(2, kKeyReadWrite | kKeyAccess | kKeyDelete)},
     .syntax = "timeout numkeys key [key ...] <MIN | MAX> [COUNT count]",
     .complexity =

@@ -35,7 +35,6 @@ uint64_t WorkOfIndexRange(Argv argv, uint64_t element_count);
 constexpr CommandSpec ArraySpec(int key_use, CommandSpec spec) {
   spec.group = Group::kArray;
   spec.since = "8.8.0";
-  spec.acl = kAclArray;
   spec.keys = {OneKey(1, key_use)};
   return spec;
 }

@@ -35,7 +35,6 @@ const TypeOps kArrayType = {
     .copy_value = CopyValue,
     .outside_bytes = [](const Entry& entry) { return ArrayOf(entry).size_bytes(); },
     .length = [](const Entry& entry) -> size_t { return ArrayOf(entry).count(); },
-    .reference_count = [](const Entry&) { return int64_t{1}; },
     .digest = Digest,
     .relocate = RelocateValue,
     .rdb_types = RdbTypes({RdbType::kArray}),

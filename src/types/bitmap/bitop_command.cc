@@ -165,7 +165,6 @@ constexpr CommandSpec kBitop = {
     .group = Group::kBitmap,
     .since = "2.6.0",
     .flags = kWrite | kDenyOom | kMayYield,
-    .acl = kAclBitmap,
     .keys = {OneKey(2, kKeyOverwrite | kKeyUpdate), KeyRange(3, -1, 1, kKeyReadOnly | kKeyAccess)},
     .syntax = "<AND | OR | XOR | NOT | DIFF | DIFF1 | ANDOR | ONE> destkey key [key ...]",
     .complexity = "O(N)",

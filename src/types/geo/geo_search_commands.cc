@@ -337,7 +337,6 @@ constexpr CommandSpec kGeosearch = {
     .group = Group::kGeo,
     .since = "6.2.0",
     .flags = kReadonly | kMayYield,
-    .acl = kAclGeo,
     .keys = {OneKey(1, kKeyReadOnly | kKeyAccess)},
     .syntax =
         "key [FROMMEMBER member | FROMLONLAT longitude latitude] <BYRADIUS radius <M | KM | FT | "
@@ -357,7 +356,6 @@ constexpr CommandSpec kGeosearchstore = {
     .group = Group::kGeo,
     .since = "6.2.0",
     .flags = kWrite | kDenyOom | kMayYield,
-    .acl = kAclGeo,
     .keys = {OneKey(1, kKeyOverwrite | kKeyUpdate), OneKey(2, kKeyReadOnly | kKeyAccess)},
     .syntax =
         "destination source [FROMMEMBER member | FROMLONLAT longitude latitude] <BYRADIUS radius "
@@ -378,7 +376,6 @@ constexpr CommandSpec kGeoradius = {
     .group = Group::kGeo,
     .since = "3.2.0",
     .flags = kWrite | kDenyOom | kMovableKeys | kMayYield,
-    .acl = kAclGeo,
     .keys = {OneKey(1, kKeyReadOnly | kKeyAccess),
              KeysAfter("STORE", 6, 0, 1, 0, kKeyOverwrite | kKeyUpdate),
              KeysAfter("STOREDIST", 6, 0, 1, 0, kKeyOverwrite | kKeyUpdate)},
@@ -400,7 +397,6 @@ constexpr CommandSpec kGeoradiusRo = {
     .group = Group::kGeo,
     .since = "3.2.10",
     .flags = kReadonly | kMayYield,
-    .acl = kAclGeo,
     .keys = {OneKey(1, kKeyReadOnly | kKeyAccess)},
     .syntax =
         "key longitude latitude radius <M | KM | FT | MI> [WITHCOORD] [WITHDIST] [WITHHASH] [COUNT "
@@ -420,7 +416,6 @@ constexpr CommandSpec kGeoradiusbymember = {
     .group = Group::kGeo,
     .since = "3.2.0",
     .flags = kWrite | kDenyOom | kMovableKeys | kMayYield,
-    .acl = kAclGeo,
     .keys = {OneKey(1, kKeyReadOnly | kKeyAccess),
              KeysAfter("STORE", 5, 0, 1, 0, kKeyOverwrite | kKeyUpdate),
              KeysAfter("STOREDIST", 5, 0, 1, 0, kKeyOverwrite | kKeyUpdate)},
@@ -443,7 +438,6 @@ constexpr CommandSpec kGeoradiusbymemberRo = {
     .group = Group::kGeo,
     .since = "3.2.10",
     .flags = kReadonly | kMayYield,
-    .acl = kAclGeo,
     .keys = {OneKey(1, kKeyReadOnly | kKeyAccess)},
     .syntax =
         "key member radius <M | KM | FT | MI> [WITHCOORD] [WITHDIST] [WITHHASH] [COUNT count "

@@ -174,7 +174,6 @@ constexpr CommandSpec kHgetex = {
     .group = Group::kHash,
     .since = "8.0.0",
     .flags = kWrite | kFast,
-    .acl = kAclHash,
     .keys = {OneKey(1, kKeyReadWrite | kKeyAccess | kKeyUpdate)},
     .syntax =
         "key [EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT "
@@ -270,7 +269,6 @@ constexpr CommandSpec kHsetex = {
     .group = Group::kHash,
     .since = "8.0.0",
     .flags = kWrite | kDenyOom | kFast,
-    .acl = kAclHash,
     .keys = {OneKey(1, kKeyReadWrite | kKeyUpdate)},
     .syntax =
         "key [NX | XX] [FNX | FXX] [EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT "
@@ -297,7 +295,6 @@ constexpr CommandSpec kHgetdel = {
     .group = Group::kHash,
     .since = "8.0.0",
     .flags = kWrite | kFast,
-    .acl = kAclHash,
     .keys = {OneKey(1, kKeyReadWrite | kKeyAccess | kKeyDelete)},
     .syntax = "key FIELDS numfields field [field ...]",
     .complexity = "O(1) for each field",

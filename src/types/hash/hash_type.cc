@@ -39,10 +39,6 @@ size_t Length(const Entry& entry) {
   return HashView(entry).size();
 }
 
-int64_t ReferenceCount(const Entry& /*entry*/) {
-  return 1;
-}
-
 uint64_t DigestValue(const Entry& entry, uint64_t seed) {
   uint64_t sum = 0;
   HashView(entry).ForEach([&](const RecordView& records, RecordView::Place at) {
@@ -83,7 +79,6 @@ const TypeOps kHashType = {.name = "hash",
                            .copy_value = CopyValue,
                            .outside_bytes = OutsideBytes,
                            .length = Length,
-                           .reference_count = ReferenceCount,
                            .digest = DigestValue,
                            .prefetch_part = PrefetchField,
                            .take_due_parts = TakeDueParts,

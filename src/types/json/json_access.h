@@ -74,7 +74,6 @@ enum class JsonAccess : uint8_t { kRead, kAdd, kRemove };
 constexpr CommandSpec JsonSpec(JsonAccess access, CommandSpec spec) {
   spec.group = Group::kJson;
   spec.since = "8.0.0";
-  spec.acl = kAclJson;
   spec.flags |= kMayYield;
   spec.flags |= access == JsonAccess::kRead ? kReadonly : kWrite;
   if (access == JsonAccess::kAdd) spec.flags |= kDenyOom;

@@ -49,7 +49,6 @@ const TypeOps kJsonType = {
     .outside_bytes = JsonOutsideBytes,
     // Values are not counted; 16 bytes stand for one.
     .length = [](const Entry& entry) -> size_t { return 1 + JsonOf(entry).packed_bytes() / 16; },
-    .reference_count = [](const Entry&) { return int64_t{1}; },
     .digest = [](const Entry& entry,
                  uint64_t seed) { return DigestJsonValue(JsonOf(entry), seed); },
     .relocate = RelocateJson,

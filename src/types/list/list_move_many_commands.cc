@@ -115,7 +115,6 @@ constexpr CommandSpec kLmovem = {
     .group = Group::kList,
     .since = "8.10.0",
     .flags = kWrite | kDenyOom,
-    .acl = kAclList,
     .keys = {OneKey(1, kKeyReadWrite | kKeyAccess | kKeyDelete),
              OneKey(2, kKeyReadWrite | kKeyInsert)},
     .syntax =

@@ -72,10 +72,6 @@ size_t Length(const Entry& entry) {
   return ListView(entry).size();
 }
 
-int64_t ReferenceCount(const Entry& /*entry*/) {
-  return 1;
-}
-
 uint64_t Digest(const Entry& entry, uint64_t seed) {
   for (ListWalk walk(ListView(entry), 0, ListWalk::Direction::kForward); !walk.AtEnd();
        walk.Next()) {
@@ -93,7 +89,6 @@ const TypeOps kListType = {
     .copy_value = CopyValue,
     .outside_bytes = OutsideBytes,
     .length = Length,
-    .reference_count = ReferenceCount,
     .digest = Digest,
     .relocate = Relocate,
     .rdb_types = RdbTypes(

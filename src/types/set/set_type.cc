@@ -46,10 +46,6 @@ size_t Length(const Entry& entry) {
   return SetView(entry).size();
 }
 
-int64_t ReferenceCount(const Entry& /*entry*/) {
-  return 1;
-}
-
 uint64_t DigestValue(const Entry& entry, uint64_t seed) {
   uint64_t sum = 0;
   SetView(entry).ForEach([&](const CompactElement& member) {
@@ -88,7 +84,6 @@ const TypeOps kSetType = {.name = "set",
                           .copy_value = CopyValue,
                           .outside_bytes = OutsideBytes,
                           .length = Length,
-                          .reference_count = ReferenceCount,
                           .digest = DigestValue,
                           .prefetch_part = PrefetchMember,
                           .take_due_parts = TakeDueMembers,

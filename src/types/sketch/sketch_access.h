@@ -75,9 +75,7 @@ enum class SketchAccess : uint8_t { kRead, kAdd, kRemove };
 constexpr CommandSpec SketchSpec(SketchKind kind, SketchAccess access, CommandSpec spec) {
   constexpr Group kGroups[] = {Group::kBloom, Group::kCuckoo, Group::kCountMin, Group::kTopK,
                                Group::kTDigest};
-  constexpr uint32_t kCategories[] = {kAclBloom, kAclCuckoo, kAclCountMin, kAclTopK, kAclTDigest};
   spec.group = kGroups[static_cast<size_t>(kind)];
-  spec.acl = kCategories[static_cast<size_t>(kind)];
   spec.since = "8.0.0";
   if (access == SketchAccess::kRead) {
     spec.flags |= kReadonly;

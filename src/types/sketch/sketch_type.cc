@@ -58,7 +58,6 @@ const TypeOps kSketchType = {
     .copy_value = CopySketch,
     .outside_bytes = SketchOutsideBytes,
     .length = SketchLength,
-    .reference_count = [](const Entry&) { return int64_t{1}; },
     .digest = DigestSketch,
     .restore_bytes = RestoreSketchBytes,
     .rdb_types = RdbTypes({RdbType::kModule}),

@@ -168,7 +168,6 @@ constexpr CommandSpec kXadd = {
     .group = Group::kStream,
     .since = "5.0.0",
     .flags = kWrite | kDenyOom | kFast | kMayYield,
-    .acl = kAclStream,
     .keys = {OneKey(1, kKeyReadWrite | kKeyUpdate)},
     .work = WorkOfAdd,
     .syntax =

@@ -187,7 +187,6 @@ constexpr CommandSpec kXclaim = {
     .group = Group::kStream,
     .since = "5.0.0",
     .flags = kWrite | kFast,
-    .acl = kAclStream,
     .keys = {OneKey(1, kKeyReadWrite | kKeyUpdate)},
     .syntax =
         "key group consumer min-idle-time id [id ...] [IDLE ms] [TIME unix-time-milliseconds] "
@@ -314,7 +313,6 @@ constexpr CommandSpec kXautoclaim = {
     .group = Group::kStream,
     .since = "6.2.0",
     .flags = kWrite | kFast | kMayYield,
-    .acl = kAclStream,
     .keys = {OneKey(1, kKeyReadWrite | kKeyDelete)},
     .work = WorkOfAutoclaim,
     .syntax = "key group consumer min-idle-time start [COUNT count] [JUSTID]",

@@ -210,7 +210,6 @@ constexpr CommandSpec kXread = {
     .group = Group::kStream,
     .since = "5.0.0",
     .flags = kBlocking | kReadonly | kMovableKeys,
-    .acl = kAclStream,
     .keys = {KeysAfter("STREAMS", 1, -1, 1, 2, kKeyReadOnly | kKeyAccess)},
     .syntax =
         "[COUNT count] [MAXCOUNT maxcount] [MAXSIZE maxsize] [BLOCK milliseconds] STREAMS key "
@@ -305,7 +304,6 @@ constexpr CommandSpec kXreadgroup = {
     .group = Group::kStream,
     .since = "5.0.0",
     .flags = kBlocking | kWrite | kMovableKeys,
-    .acl = kAclStream,
     .keys = {KeysAfter("STREAMS", 4, -1, 1, 2, kKeyReadOnly | kKeyAccess)},
     .syntax =
         "GROUP group consumer [COUNT count] [MAXCOUNT maxcount] [MAXSIZE maxsize] [BLOCK "

@@ -125,7 +125,6 @@ constexpr CommandSpec kXnack = {
     .group = Group::kStream,
     .since = "8.8.0",
     .flags = kWrite | kFast,
-    .acl = kAclStream,
     .keys = {OneKey(1, kKeyReadWrite | kKeyUpdate)},
     .syntax = "key group <SILENT | FAIL | FATAL> IDS numids id [id ...] [RETRYCOUNT count] [FORCE]",
     .complexity = "O(log N) an id, with N the entries pending",

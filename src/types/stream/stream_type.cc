@@ -34,10 +34,6 @@ size_t Length(const Entry& entry) {
   return StreamOf(entry).length();
 }
 
-int64_t ReferenceCount(const Entry& /*entry*/) {
-  return 1;
-}
-
 template <class T>
 uint64_t HashOf(const T& value, uint64_t seed) {
   return HashBytes({reinterpret_cast<const char*>(&value), sizeof(value)}, seed);
@@ -92,7 +88,6 @@ const TypeOps kStreamType = {
     .copy_value = CopyValue,
     .outside_bytes = OutsideBytes,
     .length = Length,
-    .reference_count = ReferenceCount,
     .digest = Digest,
     .prefetch_part = PrefetchTail,
     .rdb_types =

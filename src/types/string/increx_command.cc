@@ -267,7 +267,6 @@ constexpr CommandSpec kIncrex = {
     .group = Group::kString,
     .since = "8.8.0",
     .flags = kWrite | kDenyOom | kFast,
-    .acl = kAclString,
     .keys = {OneKey(1, kKeyReadWrite | kKeyAccess | kKeyUpdate)},
     .syntax =
         "key [NX | XX] [BYFLOAT increment | BYINT increment] [LBOUND lowerbound] "

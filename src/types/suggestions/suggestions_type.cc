@@ -117,7 +117,6 @@ const TypeOps kSuggestionsType = {
     .copy_value = CopySuggestions,
     .outside_bytes = [](const Entry& entry) { return SuggestionsOf(entry).size_bytes(); },
     .length = [](const Entry& entry) -> size_t { return SuggestionsOf(entry).count(); },
-    .reference_count = [](const Entry&) { return int64_t{1}; },
     .digest = DigestSuggestions,
     .relocate = RelocateSuggestions,
     .rdb_types = RdbTypes({RdbType::kModule}),

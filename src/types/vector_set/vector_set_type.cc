@@ -40,7 +40,6 @@ const TypeOps kVectorSetType = {
     .copy_value = CopyVectorSet<VectorSet::CopyKind::kIndependent>,
     .outside_bytes = [](const Entry& entry) { return VectorSetOf(entry).allocated_bytes(); },
     .length = [](const Entry& entry) -> size_t { return VectorSetOf(entry).size(); },
-    .reference_count = [](const Entry&) { return int64_t{1}; },
     .digest = DigestVectorSet,
     .share_value = CopyVectorSet<VectorSet::CopyKind::kImage>,
     .rdb_types = RdbTypes({RdbType::kModule}),

@@ -51,10 +51,6 @@ size_t Length(const Entry& entry) {
   return ZsetView(entry).size();
 }
 
-int64_t ReferenceCount(const Entry& /*entry*/) {
-  return 1;
-}
-
 uint64_t Digest(const Entry& entry, uint64_t seed) {
   for (ZsetWalk walk(ZsetView(entry), 0, ZsetWalk::Direction::kForward); !walk.AtEnd();
        walk.Next()) {
@@ -77,7 +73,6 @@ const TypeOps kZsetType = {
     .copy_value = CopyValue,
     .outside_bytes = OutsideBytes,
     .length = Length,
-    .reference_count = ReferenceCount,
     .digest = Digest,
     .prefetch_part = PrefetchSmall,
     .relocate = Relocate,
