@@ -151,7 +151,6 @@ void Coordinator::Drop(const std::vector<std::string>& names) {
     table_.Erase(name);
     PutDropRecord(name, &log_);
     EndRecord(items_->IndexOf(slot));
-    ++figures_.items_released;
   }
 }
 

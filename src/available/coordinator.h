@@ -38,9 +38,8 @@ struct CoordinatorFigures {
   uint64_t writers_max = 0;     // likewise
   uint64_t frames_refused = 0;  // unreadable
   uint64_t clocks_refused = 0;  // stamps too far ahead to be followed
-  uint64_t items_released = 0;
-  uint64_t hints_refused = 0;  // for lack of room
-  uint64_t read_repairs = 0;   // answers to reads that differed from this node's items
+  uint64_t hints_refused = 0;   // for lack of room
+  uint64_t read_repairs = 0;    // answers to reads that differed from this node's items
 };
 
 class Coordinator final : public ItemLogReader {

@@ -25,8 +25,6 @@ inline constexpr size_t kKinds = 5;
 inline constexpr size_t kNameFixedBytes = 5;
 inline constexpr size_t kNameBytesMax = size_t{64} << 10;  // of key and field together
 
-inline constexpr uint32_t kDatabaseCount = uint32_t{1} << 15;
-
 struct KeyName {
   std::string_view text;
   uint32_t db = 0;

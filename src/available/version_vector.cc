@@ -19,8 +19,4 @@ void VersionVector::Add(const Dot& dot) {
   }
 }
 
-void VersionVector::Merge(const VersionVector& other) {
-  for (const Dot& dot : other.dots_) Add(dot);
-}
-
 }  // namespace torc::available

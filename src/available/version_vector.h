@@ -20,7 +20,6 @@ class VersionVector {
     if (dots_.size() != 1) dots_.resize(1);
     dots_[0] = dot;
   }
-  void Merge(const VersionVector& other);
 
   // One for each writer, in their order.
   std::span<const Dot> dots() const { return dots_; }

@@ -40,8 +40,13 @@ size_t MatchedBytes(std::string_view pattern, std::string_view key) {
   return at;
 }
 
-// The key's own tag, or that of a pattern, or all of the key.
-[[gnu::noinline]] std::string_view TagOf(std::string_view key) {
+}  // namespace
+
+void UseKeyTags(std::span<const std::string> patterns) {
+  key_tags = patterns;
+}
+
+[[gnu::noinline]] std::string_view HashedPart(std::string_view key) {
   if (const size_t open = key.find('{'); open != std::string_view::npos) {
     const size_t close = key.find('}', open + 1);
     // No end, or nothing between the braces: that is no tag.
@@ -54,18 +59,8 @@ size_t MatchedBytes(std::string_view pattern, std::string_view key) {
   return key;
 }
 
-}  // namespace
-
-void UseKeyTags(std::span<const std::string> patterns) {
-  key_tags = patterns;
-}
-
-std::string_view HashedPart(std::string_view key) {
-  return TagOf(key);
-}
-
 [[gnu::noinline]] Slot KeySlot(std::string_view key) {
-  const std::string_view hashed = HasBrace(key) || !key_tags.empty() ? TagOf(key) : key;
+  const std::string_view hashed = HasBrace(key) || !key_tags.empty() ? HashedPart(key) : key;
   return Slot(static_cast<uint16_t>(Crc16(hashed) & (kSlotCount - 1)));
 }
 

@@ -69,7 +69,6 @@ class DirectoryWord {
 class TableDirectory {
  public:
   static constexpr int kRootDepthMax = 12;
-  static constexpr int kBranchDepthMax = kTableDepthMax - kRootDepthMax;
 
   TableDirectory();
   TableDirectory(TableDirectory&& other) noexcept;
@@ -83,9 +82,6 @@ class TableDirectory {
     if (!word.is_branch()) [[likely]]
       return word;
     return word.branch()[(hash << kRootDepthMax) >> (64 - word.depth())];
-  }
-  const DirectoryWord* RootWord(uint64_t hash) const {
-    return root_ + ((hash >> 1) >> (63 - root_depth_));
   }
 
   // Makes segments of `depth` around `hash` have words of their own.

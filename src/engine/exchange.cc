@@ -67,7 +67,6 @@ void Exchange::Notify(size_t shard, std::function<void()> notice) {
     noticed_ = noticed_ | ShardSet::One(shard);
   }
   lane.notices->notices.push_back(std::move(notice));
-  ++figures_.notices_sent;
 }
 
 void Exchange::Send(size_t shard, RemoteBatch* batch) {

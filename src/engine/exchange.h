@@ -52,8 +52,7 @@ class Exchange {
     uint64_t requests_served = 0;
     uint64_t batches_sent = 0;
     uint64_t bytes_served = 0;  // of requests that came in batches, and of their replies
-    uint64_t notices_sent = 0;
-    size_t waiting_max = 0;  // batches that were found waiting at once
+    size_t waiting_max = 0;     // batches that were found waiting at once
   };
 
   // All exchanges of the process are in `all`, by index; they and the world must outlive each

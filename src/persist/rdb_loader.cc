@@ -227,7 +227,6 @@ void RdbLoader::ReadFunction() {
   if (!reader_->ok()) return;
   const Status added = options_.add_function(source);
   if (!added.ok()) return reader_->Fail("a library of functions: " + added.message());
-  ++stats_.functions_loaded;
 }
 
 void RdbLoader::ReserveTables() {

@@ -29,11 +29,10 @@ namespace torc {
 
 struct RdbLoadStats {
   uint64_t keys_loaded = 0;
-  uint64_t keys_kept = 0;         // of those: they were in the disk tier, and were not read
-  uint64_t keys_expired = 0;      // passed over: their time had come
-  uint64_t keys_empty = 0;        // passed over: collections without elements, which are no keys
-  uint64_t keys_corrected = 0;    // whose stored figures did not fit what they hold
-  uint64_t functions_loaded = 0;  // libraries
+  uint64_t keys_kept = 0;       // of those: they were in the disk tier, and were not read
+  uint64_t keys_expired = 0;    // passed over: their time had come
+  uint64_t keys_empty = 0;      // passed over: collections without elements, which are no keys
+  uint64_t keys_corrected = 0;  // whose stored figures did not fit what they hold
   uint64_t functions_skipped = 0;
   int version = 0;
   int64_t created_unix_s = 0;

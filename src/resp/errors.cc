@@ -27,10 +27,6 @@ std::string LogMisconf(std::string_view trouble) {
   return Joined({"MISCONF Errors writing to the AOF file: ", trouble});
 }
 
-std::string NoPermCommand(std::string_view user, std::string_view command) {
-  return Joined({"NOPERM User ", user, " has no permissions to run the '", command, "' command"});
-}
-
 std::string OnlyInSubscribeContext(std::string_view command) {
   return Joined(
       {"ERR Can't execute '", command,

@@ -91,13 +91,11 @@ class ReplyWriter {
   size_t ArrayLater() { return Later(); }
   size_t MapLater() { return Later(); }
   size_t SetLater() { return Later(); }
-  size_t PushLater() { return Later(); }
   void CloseArray(size_t mark, size_t count) { Close(mark, '*', count); }
   void CloseMap(size_t mark, size_t pairs) {
     protocol_ == 2 ? Close(mark, '*', pairs * 2) : Close(mark, '%', pairs);
   }
   void CloseSet(size_t mark, size_t count) { Close(mark, protocol_ == 2 ? '*' : '~', count); }
-  void ClosePush(size_t mark, size_t count) { Close(mark, protocol_ == 2 ? '*' : '>', count); }
 
   // Bytes that are already a whole reply, or several.
   void Raw(std::string_view bytes) {

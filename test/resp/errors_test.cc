@@ -12,8 +12,6 @@ TEST_CASE("texts name the command") {
   CHECK(WrongArgumentCount("config|get") ==
         "ERR wrong number of arguments for 'config|get' command");
   CHECK(InvalidExpireTime("setex") == "ERR invalid expire time in 'setex' command");
-  CHECK(NoPermCommand("bob", "set") ==
-        "NOPERM User bob has no permissions to run the 'set' command");
   CHECK(UnknownSubcommand("config", "FOO") == "ERR unknown subcommand 'FOO'. Try CONFIG HELP.");
   CHECK(UnknownSubcommand("config", std::string(200, 'x')).size() ==
         std::string("ERR unknown subcommand ''. Try CONFIG HELP.").size() + 128);

@@ -127,13 +127,11 @@ TEST_CASE("lengths announced later nest and know their type") {
     for (int i = 0; i < 11; ++i) r.Integer(i);
     r.CloseSet(set, 11);
     r.CloseMap(outer, 1);
-    const size_t push = r.PushLater();
-    r.ClosePush(push, 0);
   };
   const std::string body =
       "$1\r\nk\r\n?11\r\n:0\r\n:1\r\n:2\r\n:3\r\n:4\r\n:5\r\n:6\r\n:7\r\n:8\r\n:9\r\n:10\r\n";
-  std::string resp3 = "%1\r\n" + body + ">0\r\n";
-  std::string resp2 = "*2\r\n" + body + "*0\r\n";
+  std::string resp3 = "%1\r\n" + body;
+  std::string resp2 = "*2\r\n" + body;
   resp3[resp3.find('?')] = '~';
   resp2[resp2.find('?')] = '*';
   CHECK(Resp3(write) == resp3);

@@ -347,16 +347,6 @@ int Gossip::RandomMember(bool live, NodeId but_not) {
   return MemberTable::kNone;
 }
 
-int64_t Gossip::SkewMsMax() const {
-  int64_t skew_ms = 0;
-  for (const GossipMember& member : members_.all()) {
-    if (member.record.state != MemberState::kAlive || member.round_trip_us == 0) continue;
-    const int64_t doubt_ms = member.round_trip_us / 2000 + 1;
-    skew_ms = std::max(skew_ms, std::abs(member.clock_ms - now_.clock_ms()) - doubt_ms);
-  }
-  return skew_ms;
-}
-
 std::vector<int64_t> Gossip::ClocksMs(GossipNow now) const {
   // Each member is probed once in a round of all.
   constexpr int64_t kRoundsKept = 3;

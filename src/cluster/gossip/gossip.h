@@ -131,8 +131,6 @@ class Gossip {
   const MemberRecord& self() const { return members_.at(kSelf).record; }
   int health_score() const { return health_.score(); }
   bool joined() const { return joined_; }
-  // A lower bound on the largest clock difference to a live member: |skew| minus half a round trip.
-  int64_t SkewMsMax() const;
   // Our own clock, then those of recently measured members, each as in GossipMember::clock_ms.
   std::vector<int64_t> ClocksMs(GossipNow now) const;
 

@@ -119,22 +119,4 @@ DbIndex TargetDb(DbIndex db, const Command& command, Argv argv) {
   return index && *index >= 0 && *index <= INT32_MAX ? DbIndex(static_cast<uint32_t>(*index)) : db;
 }
 
-CommandPlan PlanOf(const Command& command, Argv argv, int partition_count) {
-  CommandPlan plan;
-  if (command.Has(kAllPartitions)) {
-    plan.scope = CommandPlan::Scope::kAllPartitions;
-    return plan;
-  }
-  const auto keys = KeysOf(command, argv);
-  if (!keys || keys->empty()) return plan;
-  plan.scope = CommandPlan::Scope::kPartitions;
-  for (const KeyArgument& key : *keys) {
-    plan.partitions.push_back(PartitionOf(KeySlot(argv[key.position]), partition_count));
-  }
-  std::sort(plan.partitions.begin(), plan.partitions.end());
-  plan.partitions.erase(std::unique(plan.partitions.begin(), plan.partitions.end()),
-                        plan.partitions.end());
-  return plan;
-}
-
 }  // namespace torc

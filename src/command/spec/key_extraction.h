@@ -34,18 +34,6 @@ inline uint32_t FirstKeyPosition(const Command& command, size_t argc) {
 // The database in which MOVE and COPY put their last key; for all others `db`.
 DbIndex TargetDb(DbIndex db, const Command& command, Argv argv);
 
-// What a call touches, known before it runs.
-struct CommandPlan {
-  enum class Scope : uint8_t {
-    kNoKeys,         // session or server state only
-    kPartitions,     // the listed ones
-    kAllPartitions,  // the whole data set
-  };
-  Scope scope = Scope::kNoKeys;
-  std::vector<PartitionId> partitions;  // sorted, without repeats
-};
-CommandPlan PlanOf(const Command& command, Argv argv, int partition_count);
-
 // Whether it does the same to each of its keys, as MGET, MSET and DEL do.
 inline bool IsSplitByKey(const Command& command) {
   return command.spec.tips.starts_with("REQUEST_POLICY:MULTI_SHARD");

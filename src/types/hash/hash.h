@@ -63,7 +63,6 @@ class HashView {
   int64_t least_deadline_ms() const {
     return is_trie() ? trie().least_rank() : records().LeastRank();
   }
-  bool has_deadlines() const { return least_deadline_ms() != kNoLeastRank; }
   // O(1).
   HashValue Clone() const;
   size_t allocated_bytes() const;

@@ -345,8 +345,6 @@ TEST_CASE("differences of clocks are measured to within the round trip") {
   const auto& same = members.at(members.Find(GossipSim::IdOf(3)));
   CHECK(ahead.clock_ms - same.clock_ms >= 1498);
   CHECK(ahead.clock_ms - same.clock_ms <= 1502);
-  CHECK(sim.node(0).SkewMsMax() >= 1490);
-  CHECK(sim.node(0).SkewMsMax() <= 1500);
 }
 
 TEST_CASE("a clock that was set counts as it was for no more than seconds") {

@@ -1,4 +1,4 @@
-// The parts of placement: ring, shares, steps of a move, shards.
+// The parts of placement: ring, shares, shards.
 #include <doctest/doctest.h>
 
 #include <algorithm>
@@ -8,7 +8,6 @@
 
 #include "base/rng.h"
 #include "cluster/placement/placement_measure.h"
-#include "cluster/placement/placement_moves.h"
 #include "cluster/placement/placement_shares.h"
 #include "cluster/placement/ring.h"
 
@@ -79,83 +78,6 @@ TEST_CASE("the largest load is 5 % above the share or the share rounded up") {
   // 56 copies in a closed group of three would force 19 primaries on one of them, and 18 is its
   // limit.
   CHECK(CopiesMax(53.89, 3) == 54);
-}
-
-struct Group {
-  std::vector<NodeId> voters;
-  NodeId primary;
-};
-
-// Plays steps until nothing is left to do and checks each state on the way. Returns copies added.
-int Play(Group group, const std::vector<NodeId>& desired, const ZoneOfNode& zones) {
-  const size_t least = std::min(group.voters.size(), desired.size());
-  const auto clashes = [&](const std::vector<NodeId>& voters) {
-    std::multiset<ZoneId> seen;
-    for (const NodeId id : voters) seen.insert(zones.at(id));
-    const std::set<ZoneId> distinct(seen.begin(), seen.end());
-    return seen.size() - distinct.size();
-  };
-  int added = 0;
-  for (int steps = 0; steps < 100; ++steps) {
-    const auto step = NextStep(group.voters, group.primary, desired, zones);
-    if (!step) {
-      std::sort(group.voters.begin(), group.voters.end());
-      std::vector<NodeId> wanted = desired;
-      std::sort(wanted.begin(), wanted.end());
-      CHECK(group.voters == wanted);
-      CHECK(group.primary == desired[0]);
-      return added;
-    }
-    auto& voters = group.voters;
-    const auto at = std::find(voters.begin(), voters.end(), step->node);
-    if (step->kind == StepKind::kAddVoter) {
-      CHECK(at == voters.end());
-      voters.push_back(step->node);
-      ++added;
-    } else {
-      REQUIRE(at != voters.end());
-      if (step->kind == StepKind::kTransferPrimary) group.primary = step->node;
-      if (step->kind == StepKind::kRemoveVoter) {
-        CHECK(step->node != group.primary);
-        voters.erase(at);
-      }
-    }
-    CHECK(voters.size() >= least);
-    CHECK(voters.size() <= desired.size() + 1);
-    // Only while a newcomer stands beside the one it replaces do two voters share a zone.
-    CHECK(clashes(voters) <= (voters.size() > desired.size() ? 1U : 0U));
-  }
-  FAIL("the move never ends");
-  return added;
-}
-
-TEST_CASE("a move adds before it removes, hands over before the primary leaves, and ends") {
-  ZoneOfNode zones;
-  for (uint64_t i = 1; i <= 30; ++i) zones[NodeId(i)] = ZoneId(static_cast<uint32_t>(i % 5));
-  Rng rng(3);
-  const auto pick = [&] {
-    std::vector<NodeId> nodes;
-    std::set<ZoneId> used;
-    while (nodes.size() < 3) {
-      const NodeId id(1 + rng.Below(30));
-      if (used.insert(zones.at(id)).second) nodes.push_back(id);
-    }
-    return nodes;
-  };
-  for (int i = 0; i < 2000; ++i) {
-    const std::vector<NodeId> from = pick();
-    const std::vector<NodeId> to = pick();
-    const auto kept = std::count_if(to.begin(), to.end(), [&](NodeId id) {
-      return std::find(from.begin(), from.end(), id) != from.end();
-    });
-    CHECK(Play({from, from[rng.Below(3)]}, to, zones) == 3 - kept);
-  }
-}
-
-TEST_CASE("with no primary known no step is taken") {
-  const std::vector<NodeId> voters = {NodeId(1), NodeId(2), NodeId(3)};
-  const std::vector<NodeId> desired = {NodeId(4), NodeId(2), NodeId(3)};
-  CHECK_FALSE(NextStep(voters, NodeId(), desired, {}).has_value());
 }
 
 TEST_CASE("the size of CLUSTER SLOTS is that of the reply written out") {

@@ -101,7 +101,6 @@ class ShardIndex {
   std::optional<DocumentId> Find(std::string_view key) const;
   // By id, unused, retired and stale ones among them.
   const std::deque<Document>& documents() const { return documents_; }
-  size_t document_count() const { return by_key_.size(); }  // stale ones too
   size_t record_count() const { return by_key_.size() + retired_.size() + backlog_.size(); }
   const std::deque<DocumentDraft>& backlog() const { return backlog_; }
   const TermDictionary& terms() const { return terms_; }
