@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "command/context.h"
+#include "command/value_type.h"
 #include "features/blocking/blocking_commands.h"
-#include "features/blocking/multi_pop.h"
 #include "features/blocking/waiting_pop.h"
 #include "resp/errors.h"
 
@@ -16,20 +16,11 @@ namespace {
 constexpr uint32_t kPopFlags = kWrite | kBlocking;
 
 void PopFirstElement(CommandContext& context, ArgCursor args, std::string_view plain) {
-  const Argv all = args.Rest();
-  const Argv keys = all.first(all.size() - 1);
-  const auto deadline_ns = WaitDeadlineNs(context, all.back());
-  if (!deadline_ns) return;
-  for (const std::string_view key : keys) {
-    const KeyState state = StateOf(context, key, ValueType::kList);
-    if (state == KeyState::kMissing) continue;
-    if (state == KeyState::kWrongType) return context.reply.Error(errors::kWrongType);
-    context.reply.Array(2);
-    context.reply.Bulk(key);
-    return RunPlain(context, plain, {key});
-  }
-  if (!context.may_block()) return context.reply.NullArray();
-  context.Block(keys, ValueType::kList, *deadline_ns);
+  const auto key = FirstKeyOrWait(context, args, ValueType::kList);
+  if (!key) return;
+  context.reply.Array(2);
+  context.reply.Bulk(*key);
+  RunPlain(context, plain, {*key});
 }
 
 void Blpop(CommandContext& context, ArgCursor args) {
@@ -66,14 +57,9 @@ void MoveOrWait(CommandContext& context, std::string_view source, std::string_vi
                 std::string_view plain, const std::vector<std::string_view>& args) {
   const auto deadline_ns = WaitDeadlineNs(context, seconds);
   if (!deadline_ns) return;
-  switch (StateOf(context, source, ValueType::kList)) {
-    case KeyState::kPresent:
-      return RunPlain(context, plain, args);
-    case KeyState::kWrongType:
-      return context.reply.Error(errors::kWrongType);
-    case KeyState::kMissing:
-      break;
-  }
+  const Entry* const entry = context.Find(context.Key(source)).entry;
+  if (RefuseOtherType(context, entry, ValueType::kList)) return;
+  if (entry != nullptr) return RunPlain(context, plain, args);
   if (!context.may_block()) return context.reply.Null();
   context.Block({&source, 1}, ValueType::kList, *deadline_ns);
 }

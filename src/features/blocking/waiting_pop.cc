@@ -6,6 +6,8 @@
 
 #include "base/check.h"
 #include "base/ids.h"
+#include "command/multi_pop_args.h"
+#include "command/value_type.h"
 #include "resp/errors.h"
 
 namespace torc {
@@ -34,12 +36,6 @@ std::optional<int64_t> WaitDeadlineNs(CommandContext& context, std::string_view 
   return now_ns + static_cast<int64_t>(ms) * kNsPerMs;
 }
 
-KeyState StateOf(CommandContext& context, std::string_view key, ValueType type) {
-  const Keyspace::Found found = context.Find(context.Key(key));
-  if (!found) return KeyState::kMissing;
-  return found.entry->type() == type ? KeyState::kPresent : KeyState::kWrongType;
-}
-
 void RunPlain(CommandContext& context, std::string_view name,
               const std::vector<std::string_view>& args, ReplyWriter& reply) {
   const Command* plain = context.services.process->commands->FindOwn(name);
@@ -52,6 +48,42 @@ void RunPlain(CommandContext& context, std::string_view name,
   if (changes.changes > 0 && !changes.replays_given) {
     context.Replay(ReplayForm(argv.begin(), argv.end()));
   }
+}
+
+std::optional<std::string_view> FirstKeyOrWait(CommandContext& context, ArgCursor args,
+                                               ValueType type) {
+  const Argv all = args.Rest();
+  const Argv keys = all.first(all.size() - 1);
+  const auto deadline_ns = WaitDeadlineNs(context, all.back());
+  if (!deadline_ns) return std::nullopt;
+  for (const std::string_view key : keys) {
+    const Entry* const entry = context.Find(context.Key(key)).entry;
+    if (RefuseOtherType(context, entry, type)) return std::nullopt;
+    if (entry != nullptr) return key;
+  }
+  context.may_block() ? context.Block(keys, type, *deadline_ns) : context.reply.NullArray();
+  return std::nullopt;
+}
+
+void PopSeveralOrWait(CommandContext& context, ArgCursor args, std::string_view plain,
+                      ValueType type) {
+  const std::string_view seconds = args.Next();
+  const Argv rest = args.Rest();
+  // As in Redis, these are checked before the timeout is.
+  args = ArgCursor(rest, 0);
+  const Argv keys = ParseMultiPopArgs(args, type).keys;
+  if (!args.Done(context.reply)) return;
+  const auto deadline_ns = WaitDeadlineNs(context, seconds);
+  if (!deadline_ns) return;
+  Buffer& out = *context.reply.out();
+  const size_t reply_from = out.size();
+  RunPlain(context, plain, {rest.begin(), rest.end()});
+  // "Nothing there" is the one reply that may wait.
+  const std::string_view reply = out.view().substr(reply_from);
+  const bool nothing = reply == "*-1\r\n" || reply == "_\r\n";
+  if (!nothing || !context.may_block()) return;
+  out.Truncate(reply_from);
+  context.Block(keys, type, *deadline_ns);
 }
 
 }  // namespace torc

@@ -18,8 +18,12 @@ namespace torc {
 // returns nothing if it is no time to wait.
 std::optional<int64_t> WaitDeadlineNs(CommandContext& context, std::string_view seconds);
 
-enum class KeyState : uint8_t { kMissing, kWrongType, kPresent };
-KeyState StateOf(CommandContext& context, std::string_view key, ValueType type);
+// Of "key [key ...] timeout", the first key that exists. Nothing: the command waits, or has replied.
+std::optional<std::string_view> FirstKeyOrWait(CommandContext& context, ArgCursor args,
+                                               ValueType type);
+// BLMPOP and BZMPOP: a timeout, then what the plain command takes.
+void PopSeveralOrWait(CommandContext& context, ArgCursor args, std::string_view plain,
+                      ValueType type);
 
 // Runs the plain command in place of the waiting one, as part of it. Its reply goes to `reply`.
 void RunPlain(CommandContext& context, std::string_view name,

@@ -6,34 +6,23 @@
 #include "base/text.h"
 #include "command/context.h"
 #include "features/blocking/blocking_commands.h"
-#include "features/blocking/multi_pop.h"
 #include "features/blocking/waiting_pop.h"
-#include "resp/errors.h"
 
 namespace torc {
 namespace {
 
 void PopFirstMember(CommandContext& context, ArgCursor args, std::string_view plain) {
-  const Argv all = args.Rest();
-  const Argv keys = all.first(all.size() - 1);
-  const auto deadline_ns = WaitDeadlineNs(context, all.back());
-  if (!deadline_ns) return;
-  for (const std::string_view key : keys) {
-    const KeyState state = StateOf(context, key, ValueType::kSortedSet);
-    if (state == KeyState::kMissing) continue;
-    if (state == KeyState::kWrongType) return context.reply.Error(errors::kWrongType);
-    // The plain command's array of member and score, with the key before them.
-    Buffer popped;
-    ReplyWriter writer(&popped, context.reply.protocol());
-    RunPlain(context, plain, {key}, writer);
-    constexpr std::string_view kPair = "*2\r\n";
-    TORC_CHECK(StartsWith(popped.view(), kPair), "one member and its score");
-    context.reply.Array(3);
-    context.reply.Bulk(key);
-    return context.reply.Raw(popped.view().substr(kPair.size()));
-  }
-  if (!context.may_block()) return context.reply.NullArray();
-  context.Block(keys, ValueType::kSortedSet, *deadline_ns);
+  const auto key = FirstKeyOrWait(context, args, ValueType::kSortedSet);
+  if (!key) return;
+  // The plain command's array of member and score, with the key before them.
+  Buffer popped;
+  ReplyWriter writer(&popped, context.reply.protocol());
+  RunPlain(context, plain, {*key}, writer);
+  constexpr std::string_view kPair = "*2\r\n";
+  TORC_CHECK(StartsWith(popped.view(), kPair), "one member and its score");
+  context.reply.Array(3);
+  context.reply.Bulk(*key);
+  context.reply.Raw(popped.view().substr(kPair.size()));
 }
 
 void Bzpopmin(CommandContext& context, ArgCursor args) {

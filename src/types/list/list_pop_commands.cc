@@ -5,12 +5,13 @@
 #include <optional>
 #include <string>
 
+#include "command/multi_pop_args.h"
 #include "resp/errors.h"
 #include "types/list/list_access.h"
 #include "types/list/list_commands.h"
-#include "types/list/list_pop.h"
 
 namespace torc {
+namespace {
 
 constexpr int64_t kCountMax = std::numeric_limits<int64_t>::max();
 
@@ -33,49 +34,6 @@ void PopOneElement(CommandContext& context, const WritableList& place, ListEnd e
   list.Drop(end, 1);
   AfterPop(context, place, end, 1);
 }
-
-MultiPop ParseMultiPop(ArgCursor& args) {
-  MultiPop pop;
-  const int64_t key_count = args.IntegerIn(1, kCountMax, "ERR numkeys should be greater than 0");
-  if (!args.ok()) return pop;
-  if (static_cast<uint64_t>(key_count) >= args.remaining()) {
-    args.FailSyntax();
-    return pop;
-  }
-  pop.keys = args.Rest();
-  args = ArgCursor(pop.keys, static_cast<size_t>(key_count));
-  pop.keys = pop.keys.first(static_cast<size_t>(key_count));
-  pop.end = TakeListEnd(args);
-  bool count_given = false;
-  while (args.ok() && !args.AtEnd()) {
-    if (count_given || !args.TakeWith("COUNT", 1)) {
-      args.FailSyntax();
-      break;
-    }
-    count_given = true;
-    pop.count = args.IntegerIn(1, kCountMax, "ERR count should be greater than 0");
-  }
-  return pop;
-}
-
-MultiPopResult PopFromFirst(CommandContext& context, const MultiPop& pop) {
-  for (const std::string_view text : pop.keys) {
-    const WritableList place = WriteList(context, context.Key(text));
-    if (place.wrong_type) return MultiPopResult::kReplied;
-    if (!place.found) continue;
-    context.reply.Array(2);
-    context.reply.Bulk(text);
-    const uint64_t size = place.list(context).size();
-    const uint64_t count = std::min(static_cast<uint64_t>(pop.count), size);
-    PopElements(context, place, pop.end, count);
-    context.Replay(
-        {pop.end == ListEnd::kHead ? "LPOP" : "RPOP", std::string(text), std::to_string(count)});
-    return MultiPopResult::kReplied;
-  }
-  return MultiPopResult::kAllAbsent;
-}
-
-namespace {
 
 void Pop(CommandContext& context, ArgCursor args, ListEnd end) {
   const KeyRef key = context.Key(args.Key());
@@ -124,9 +82,20 @@ constexpr CommandSpec kRpop = {
     .summary = "Removes elements from the tail of a list and returns them."};
 
 void Lmpop(CommandContext& context, ArgCursor args) {
-  const MultiPop pop = ParseMultiPop(args);
+  const MultiPopArgs pop = ParseMultiPopArgs(args, ValueType::kList);
   if (!args.Done(context.reply)) return;
-  if (PopFromFirst(context, pop) == MultiPopResult::kAllAbsent) context.reply.NullArray();
+  for (const std::string_view text : pop.keys) {
+    const WritableList place = WriteList(context, context.Key(text));
+    if (place.wrong_type) return;
+    if (!place.found) continue;
+    context.reply.Array(2);
+    context.reply.Bulk(text);
+    const uint64_t count = std::min(pop.count, place.list(context).size());
+    PopElements(context, place, pop.from_back ? ListEnd::kTail : ListEnd::kHead, count);
+    return context.Replay(
+        {pop.from_back ? "RPOP" : "LPOP", std::string(text), std::to_string(count)});
+  }
+  context.reply.NullArray();
 }
 
 constexpr CommandSpec kLmpop = {

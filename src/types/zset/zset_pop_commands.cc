@@ -5,16 +5,20 @@
 #include <optional>
 #include <string>
 
+#include "command/multi_pop_args.h"
 #include "resp/errors.h"
+#include "types/zset/zset_access.h"
 #include "types/zset/zset_commands.h"
-#include "types/zset/zset_errors.h"
-#include "types/zset/zset_pop.h"
 #include "types/zset/zset_range.h"
 
 namespace torc {
+namespace {
 
 constexpr int64_t kCountMax = std::numeric_limits<int64_t>::max();
 
+enum class ZsetEnd : uint8_t { kLowest, kHighest };
+
+// The set exists, and the caller has begun the array of the reply.
 void PopScored(CommandContext& context, const WritableZset& place, ZsetEnd end, uint64_t count,
                Pairs pairs) {
   Zset zset = place.zset(context);
@@ -28,53 +32,6 @@ void PopScored(CommandContext& context, const WritableZset& place, ZsetEnd end, 
   context.Changed(EventClass::kSortedSet, lowest ? "zpopmin" : "zpopmax", place.key.text, count);
   RemoveIfEmpty(context, place);
 }
-
-ZsetMultiPop ParseZsetMultiPop(ArgCursor& args) {
-  ZsetMultiPop pop;
-  const int64_t key_count = args.IntegerIn(1, kCountMax, errors::kNoKeyCount);
-  if (!args.ok()) return pop;
-  if (static_cast<uint64_t>(key_count) >= args.remaining()) {
-    args.FailSyntax();
-    return pop;
-  }
-  const Argv rest = args.Rest();
-  pop.keys = rest.first(static_cast<size_t>(key_count));
-  args = ArgCursor(rest, static_cast<size_t>(key_count));
-  if (args.Take("MAX")) {
-    pop.end = ZsetEnd::kHighest;
-  } else if (!args.Take("MIN")) {
-    args.FailSyntax();
-  }
-  bool count_given = false;
-  while (args.ok() && !args.AtEnd()) {
-    if (count_given || !args.TakeWith("COUNT", 1)) {
-      args.FailSyntax();
-      break;
-    }
-    count_given = true;
-    pop.count = args.IntegerIn(1, kCountMax, errors::kNoPopCount);
-  }
-  return pop;
-}
-
-ZsetMultiPopResult PopFromFirst(CommandContext& context, const ZsetMultiPop& pop) {
-  for (const std::string_view text : pop.keys) {
-    const WritableZset place = WriteZset(context, context.Key(text));
-    if (place.wrong_type) return ZsetMultiPopResult::kReplied;
-    if (!place.found) continue;
-    const uint64_t count = std::min(static_cast<uint64_t>(pop.count), place.zset(context).size());
-    context.reply.Array(2);
-    context.reply.Bulk(text);
-    context.reply.Array(count);
-    PopScored(context, place, pop.end, count, Pairs::kNested);
-    context.Replay({pop.end == ZsetEnd::kLowest ? "ZPOPMIN" : "ZPOPMAX", std::string(text),
-                    std::to_string(count)});
-    return ZsetMultiPopResult::kReplied;
-  }
-  return ZsetMultiPopResult::kAllAbsent;
-}
-
-namespace {
 
 void Pop(CommandContext& context, ArgCursor args, ZsetEnd end) {
   const KeyRef key = context.Key(args.Key());
@@ -125,9 +82,22 @@ constexpr CommandSpec kZpopmax = {
     .available = {.refusal = kPopsTwice}};
 
 void Zmpop(CommandContext& context, ArgCursor args) {
-  const ZsetMultiPop pop = ParseZsetMultiPop(args);
+  const MultiPopArgs pop = ParseMultiPopArgs(args, ValueType::kSortedSet);
   if (!args.Done(context.reply)) return;
-  if (PopFromFirst(context, pop) == ZsetMultiPopResult::kAllAbsent) context.reply.NullArray();
+  for (const std::string_view text : pop.keys) {
+    const WritableZset place = WriteZset(context, context.Key(text));
+    if (place.wrong_type) return;
+    if (!place.found) continue;
+    const uint64_t count = std::min(pop.count, place.zset(context).size());
+    context.reply.Array(2);
+    context.reply.Bulk(text);
+    context.reply.Array(count);
+    PopScored(context, place, pop.from_back ? ZsetEnd::kHighest : ZsetEnd::kLowest, count,
+              Pairs::kNested);
+    return context.Replay(
+        {pop.from_back ? "ZPOPMAX" : "ZPOPMIN", std::string(text), std::to_string(count)});
+  }
+  context.reply.NullArray();
 }
 
 constexpr CommandSpec kZmpop = {
