@@ -28,6 +28,12 @@ void Free(void* p);
 // allocator need not look its size up, which is a cache miss.
 void* Reallocate(void* p, size_t size_bytes, size_t new_size_bytes);
 void Free(void* p, size_t size_bytes);
+// Destroys an object that was made in a block from Allocate, and frees the block. It may be null.
+template <typename T>
+void DeleteAllocated(T* object) {
+  if (object != nullptr) object->~T();
+  Free(object);
+}
 // Blocks of so many bytes give their pages back while they are freed, which takes 0.1 ms a MB.
 inline constexpr size_t kPurgedWhenFreedBytes = size_t{8} << 20;
 // Gives the last `size_bytes` of what lies between `begin` and `end` back to the system, in whole

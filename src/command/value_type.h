@@ -15,6 +15,17 @@ inline bool RefuseOtherType(CommandContext& context, const Entry* entry, ValueTy
   return true;
 }
 
+// A key looked up for a command that reads values of one type.
+struct TypedKey {
+  bool wrong_type = false;       // already replied
+  const Entry* entry = nullptr;  // null: absent
+};
+inline TypedKey ReadTyped(CommandContext& context, const KeyRef& key, ValueType type) {
+  const Entry* const entry = context.Read(key);
+  if (RefuseOtherType(context, entry, type)) return {.wrong_type = true};
+  return {.entry = entry};
+}
+
 // Whether the cluster's version is too low for the feature: then an error has been replied.
 inline bool RefuseUntilUpgraded(CommandContext& context, const ClusterFeature& feature) {
   if (context.services.MayUse(feature) || context.session.internal) return false;

@@ -41,4 +41,8 @@ struct ValueLimits {
   std::optional<StoredForm> stored_form = std::nullopt;
 };
 
+inline bool WithinLimit(uint64_t count, int64_t limit) {
+  return count <= static_cast<uint64_t>(limit);
+}
+
 }  // namespace torc

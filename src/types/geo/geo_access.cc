@@ -3,15 +3,8 @@
 #include <string>
 
 #include "base/text.h"
-#include "command/value_type.h"
 
 namespace torc {
-
-GeoKey ReadGeo(CommandContext& context, const KeyRef& key) {
-  const Entry* entry = context.Read(key);
-  if (RefuseOtherType(context, entry, ValueType::kSortedSet)) return {.wrong_type = true};
-  return {.entry = entry};
-}
 
 std::optional<GeoPoint> PointOf(const Entry& entry, std::string_view member) {
   const auto score = ZsetView(entry).Score(member);

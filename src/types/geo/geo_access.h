@@ -6,17 +6,12 @@
 #include <string_view>
 
 #include "command/context.h"
+#include "command/value_type.h"
 #include "types/geo/geo_hash.h"
 #include "types/zset/zset.h"
 
 namespace torc {
 
-// A key looked up for a command that reads places.
-struct GeoKey {
-  bool wrong_type = false;       // already replied
-  const Entry* entry = nullptr;  // null: absent
-};
-GeoKey ReadGeo(CommandContext& context, const KeyRef& key);
 std::optional<GeoPoint> PointOf(const Entry& entry, std::string_view member);
 
 // Longitude and latitude; errors are latched.

@@ -59,7 +59,7 @@ constexpr CommandSpec kGeoadd = {
     .available = {.change = ItemChange::kSet, .parts = PartWords::kPlaces, .options_at = 2}};
 
 void Geopos(CommandContext& context, ArgCursor args) {
-  const GeoKey geo = ReadGeo(context, context.Key(args.Key()));
+  const TypedKey geo = ReadTyped(context, context.Key(args.Key()), ValueType::kSortedSet);
   if (geo.wrong_type) return;
   const Argv members = args.Rest();
   context.reply.Array(members.size());
@@ -90,7 +90,7 @@ void Geodist(CommandContext& context, ArgCursor args) {
   if (args.remaining() > 1) return context.reply.Error(errors::kSyntax);
   const double unit = args.AtEnd() ? 1 : TakeUnit(args);
   if (!args.ok()) return context.reply.Error(args.error());
-  const GeoKey geo = ReadGeo(context, key);
+  const TypedKey geo = ReadTyped(context, key, ValueType::kSortedSet);
   if (geo.wrong_type) return;
   if (geo.entry == nullptr) return context.reply.Null();
   const auto a = PointOf(*geo.entry, from);
@@ -110,7 +110,7 @@ constexpr CommandSpec kGeodist = {.name = "geodist",
                                   .summary = "Returns how far two members are from each other."};
 
 void Geohash(CommandContext& context, ArgCursor args) {
-  const GeoKey geo = ReadGeo(context, context.Key(args.Key()));
+  const TypedKey geo = ReadTyped(context, context.Key(args.Key()), ValueType::kSortedSet);
   if (geo.wrong_type) return;
   const Argv members = args.Rest();
   context.reply.Array(members.size());

@@ -315,7 +315,7 @@ void StoreMatches(CommandContext& context, const GeoQuery& query, SearchForm for
 void Search(CommandContext& context, ArgCursor args, SearchForm form) {
   std::optional<std::string_view> target;
   if (form == SearchForm::kSearchStore) target = args.Key();
-  const GeoKey geo = ReadGeo(context, context.Key(args.Key()));
+  const TypedKey geo = ReadTyped(context, context.Key(args.Key()), ValueType::kSortedSet);
   if (geo.wrong_type) return;
   GeoQuery query = GeoQueryReader(form, geo.entry, &args).Read(context.argv[0]);
   if (!args.Done(context.reply)) return;

@@ -12,16 +12,6 @@ RecordTrie* NewTrie(RecordTrie trie) {
   return new (Allocate(sizeof(RecordTrie))) RecordTrie(std::move(trie));
 }
 
-void DeleteTrie(RecordTrie* trie) {
-  if (trie == nullptr) return;
-  trie->~RecordTrie();
-  Free(trie);
-}
-
-bool Within(uint64_t count, int64_t limit) {
-  return count <= static_cast<uint64_t>(limit);
-}
-
 }  // namespace
 
 HashView::Field HashView::At(uint64_t position) const {
@@ -58,7 +48,7 @@ HashValue::HashValue(HashEncoding encoding, const ValueLimits& limits) : encodin
 
 HashValue::~HashValue() {
   if (encoding_ == HashEncoding::kHashtable) {
-    DeleteTrie(static_cast<RecordTrie*>(box_));
+    DeleteAllocated(static_cast<RecordTrie*>(box_));
   } else {
     CompactBlock::ReleaseBlock(box_);
   }
@@ -76,8 +66,8 @@ void HashValue::StoreIn(Entry* entry) {
 bool HashValue::Set(const CompactNeedle& field, const CompactNeedle& value,
                     const ValueLimits& limits, Deadline deadline) {
   if (encoding_ == HashEncoding::kListpack) {
-    if (Within(field.text_bytes(), limits.hash_listpack_value_bytes) &&
-        Within(value.text_bytes(), limits.hash_listpack_value_bytes)) {
+    if (WithinLimit(field.text_bytes(), limits.hash_listpack_value_bytes) &&
+        WithinLimit(value.text_bytes(), limits.hash_listpack_value_bytes)) {
       return SetInBlock(field, value, limits, deadline);
     }
     BecomeTrie(limits);
@@ -93,7 +83,7 @@ bool HashValue::SetInBlock(const CompactNeedle& field, const CompactNeedle& valu
   if (block.view().count() == 0) {
     block = NewRecordBlock(field, &value);
     box_ = block.Release();
-    if (!Within(1, limits.hash_listpack_entries)) BecomeTrie(limits);
+    if (!WithinLimit(1, limits.hash_listpack_entries)) BecomeTrie(limits);
     return true;
   }
   const RecordView records(block.view());
@@ -105,7 +95,7 @@ bool HashValue::SetInBlock(const CompactNeedle& field, const CompactNeedle& valu
     if (deadline == Deadline::kDrop) torc::SetRank(&block, at, kUnranked);
     ReplaceValue(&block, at, value);
   }
-  const bool full = !Within(RecordView(block.view()).count(), limits.hash_listpack_entries) ||
+  const bool full = !WithinLimit(RecordView(block.view()).count(), limits.hash_listpack_entries) ||
                     !block.HasRoom(CompactBlock::kElementBytesMax);
   box_ = block.Release();
   if (full) BecomeTrie(limits);
@@ -158,7 +148,7 @@ size_t HashValue::TakeDue(int64_t now_ms, size_t fields_max,
 }
 
 void HashValue::PrepareFor(size_t fields, const ValueLimits& limits) {
-  if (encoding_ == HashEncoding::kListpack && !Within(fields, limits.hash_listpack_entries)) {
+  if (encoding_ == HashEncoding::kListpack && !WithinLimit(fields, limits.hash_listpack_entries)) {
     BecomeTrie(limits);
   }
 }

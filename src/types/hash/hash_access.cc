@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "command/value_type.h"
-#include "resp/errors.h"
 
 namespace torc {
 
@@ -69,21 +68,8 @@ void HashEdit::NotifyIfRemoved() {
   }
 }
 
-void ReplyElement(ReplyWriter& reply, const CompactElement& element) {
-  element.is_integer ? reply.BulkInteger(element.integer) : reply.Bulk(element.text);
-}
-
 void ReplyValue(CommandContext& context, const HashView::Field& field) {
   field ? ReplyElement(context.reply, field.value()) : context.reply.Null();
-}
-
-bool CheckHashWords(CommandContext& context, Argv words) {
-  for (const std::string_view word : words) {
-    if (word.size() <= CompactBlock::kElementBytesMax) continue;
-    context.reply.Error(errors::kStringTooLong);
-    return false;
-  }
-  return true;
 }
 
 }  // namespace torc

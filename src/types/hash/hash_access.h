@@ -5,6 +5,7 @@
 
 #include <string_view>
 
+#include "command/compact_elements.h"
 #include "command/context.h"
 #include "types/hash/hash.h"
 
@@ -56,10 +57,7 @@ class HashEdit {
   bool removed_ = false;
 };
 
-void ReplyElement(ReplyWriter& reply, const CompactElement& element);
 // A field's value, or null if there is no such field.
 void ReplyValue(CommandContext& context, const HashView::Field& field);
-// Replies the error and returns false if one of the words is longer than any may be.
-bool CheckHashWords(CommandContext& context, Argv words);
 
 }  // namespace torc

@@ -252,7 +252,7 @@ void Hsetex(CommandContext& context, ArgCursor args) {
   const Argv pairs = options.fields;
   if (!args.ok()) return context.reply.Error(args.error());
   const WritableHash hash = WriteHash(context, key);
-  if (hash.wrong_type || !CheckHashWords(context, pairs)) return;
+  if (hash.wrong_type || !CheckCompactSizes(context, pairs)) return;
   if (options.key_must_exist == !hash.found) return context.reply.Integer(0);
   if (!ConditionHolds(hash, options.condition, pairs)) return context.reply.Integer(0);
   if (options.deadline_ms && IsPast(context, *options.deadline_ms)) {

@@ -26,7 +26,7 @@ constexpr CommandSpec kHimport = {
 void HimportPrepare(CommandContext& context, ArgCursor args) {
   const std::string_view name = args.Next();
   const Argv fields = args.Rest();
-  if (!CheckHashWords(context, fields)) return;
+  if (!CheckCompactSizes(context, fields)) return;
   std::vector<std::string_view> sorted(fields.begin(), fields.end());
   std::sort(sorted.begin(), sorted.end());
   if (std::adjacent_find(sorted.begin(), sorted.end()) != sorted.end()) {
@@ -69,7 +69,7 @@ void HimportSet(CommandContext& context, ArgCursor args) {
   if (fields->size() != values.size()) {
     return context.reply.Error("ERR value count does not match fieldset field count");
   }
-  if (!CheckHashWords(context, values)) return;
+  if (!CheckCompactSizes(context, values)) return;
   const bool replaced = static_cast<bool>(hash.found);
   const bool had_expiry = replaced && hash.found.entry->has_expiry();
   HashEdit edit(context, hash);

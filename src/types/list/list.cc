@@ -230,14 +230,9 @@ void List::ShrinkIfSmall() {
   const ListItem only = tree().Begin().item();
   if (!limit_.FarBelow(only.block->listpack_bytes(), only.count)) return;
   ShareCount::Add(only.block->refs);
-  DeleteLargeList(&large());
+  DeleteAllocated(&large());
   entry_->set_encoding(static_cast<uint8_t>(ListEncoding::kListpack));
   SetSmall(only.block);
-}
-
-void DeleteLargeList(LargeList* list) {
-  list->~LargeList();
-  Free(list);
 }
 
 Entry* NewList(Keyspace& keyspace, DbIndex db, const KeyRef& key) {

@@ -166,8 +166,6 @@ class List : public ListView {
   ListLimit limit_;
 };
 
-void DeleteLargeList(LargeList* list);
-
 // Gives an absent key an empty small list; an element must follow before the command ends.
 Entry* NewList(Keyspace& keyspace, DbIndex db, const KeyRef& key);
 

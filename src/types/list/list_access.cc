@@ -1,14 +1,6 @@
 #include "types/list/list_access.h"
 
-#include "command/value_type.h"
-
 namespace torc {
-
-ListKey ReadList(CommandContext& context, const KeyRef& key) {
-  const Entry* entry = context.Read(key);
-  if (RefuseOtherType(context, entry, ValueType::kList)) return {.wrong_type = true};
-  return {.entry = entry};
-}
 
 List WritableList::list(const CommandContext& context) const {
   return {found.entry, {context.Owner(key).options().limits.list_listpack_size}};

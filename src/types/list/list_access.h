@@ -6,16 +6,10 @@
 #include <string_view>
 
 #include "command/context.h"
+#include "command/value_type.h"
 #include "types/list/list.h"
 
 namespace torc {
-
-// A key looked up for a command that reads lists.
-struct ListKey {
-  bool wrong_type = false;       // already replied
-  const Entry* entry = nullptr;  // null: absent
-};
-ListKey ReadList(CommandContext& context, const KeyRef& key);
 
 // A key looked up for a command that writes lists.
 struct WritableList {

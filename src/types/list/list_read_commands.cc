@@ -18,7 +18,7 @@ namespace {
 constexpr int64_t kInt64Max = std::numeric_limits<int64_t>::max();
 
 void Llen(CommandContext& context, ArgCursor args) {
-  const ListKey list = ReadList(context, context.Key(args.Key()));
+  const TypedKey list = ReadTyped(context, context.Key(args.Key()), ValueType::kList);
   if (list.wrong_type) return;
   context.reply.Integer(list.entry == nullptr ? 0
                                               : static_cast<int64_t>(ListView(*list.entry).size()));
@@ -35,7 +35,7 @@ constexpr CommandSpec kLlen = {.name = "llen",
                                .summary = "Returns how many elements a list has."};
 
 void Lindex(CommandContext& context, ArgCursor args) {
-  const ListKey list = ReadList(context, context.Key(args.Key()));
+  const TypedKey list = ReadTyped(context, context.Key(args.Key()), ValueType::kList);
   if (list.wrong_type) return;
   if (list.entry == nullptr) return context.reply.Null();
   int64_t index = args.Integer();
@@ -63,7 +63,7 @@ constexpr CommandSpec kLindex = {.name = "lindex",
   int64_t start = args.Integer();
   int64_t stop = args.Integer();
   if (!args.Done(context.reply)) return;
-  const ListKey list = ReadList(context, key);
+  const TypedKey list = ReadTyped(context, key, ValueType::kList);
   if (list.wrong_type) return;
   if (list.entry == nullptr) return context.reply.Array(0);
   const ListView view(*list.entry);
@@ -163,7 +163,7 @@ void Lpos(CommandContext& context, ArgCursor args) {
   const std::string_view text = args.Next();
   const LposOptions options = ParseLposOptions(args);
   if (!args.Done(context.reply)) return;
-  const ListKey list = ReadList(context, key);
+  const TypedKey list = ReadTyped(context, key, ValueType::kList);
   if (list.wrong_type) return;
   std::vector<uint64_t> found;
   if (list.entry != nullptr && text.size() <= kListElementBytesMax) {

@@ -25,7 +25,7 @@ std::string_view EncodingName(const Entry& entry) {
 
 void FreeValue(Entry* entry) {
   if (IsSmall(*entry)) return UnrefBlock(static_cast<ListBlock*>(entry->value_box()));
-  DeleteLargeList(LargeOf(*entry));
+  DeleteAllocated(LargeOf(*entry));
 }
 
 void CopyValue(const Entry& from, Entry* to) {

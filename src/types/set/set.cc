@@ -13,16 +13,6 @@ RecordTrie* NewTrie(RecordTrie trie) {
   return new (Allocate(sizeof(RecordTrie))) RecordTrie(std::move(trie));
 }
 
-void DeleteTrie(RecordTrie* trie) {
-  if (trie == nullptr) return;
-  trie->~RecordTrie();
-  Free(trie);
-}
-
-bool Within(uint64_t count, int64_t limit) {
-  return count <= static_cast<uint64_t>(limit);
-}
-
 }  // namespace
 
 uint64_t SetView::size() const {
@@ -99,8 +89,8 @@ SetValue::SetValue(SetEncoding encoding, const ValueLimits& limits) : encoding_(
 }
 
 SetValue::SetValue(const CompactNeedle& first, size_t size_hint, const ValueLimits& limits) {
-  if (first.is_integer() && Within(size_hint, limits.set_intset_entries)) return;
-  const bool small = Within(size_hint, limits.set_listpack_entries);
+  if (first.is_integer() && WithinLimit(size_hint, limits.set_intset_entries)) return;
+  const bool small = WithinLimit(size_hint, limits.set_listpack_entries);
   *this = SetValue(small ? SetEncoding::kListpack : SetEncoding::kHashtable, limits);
 }
 
@@ -113,7 +103,7 @@ SetValue::~SetValue() {
       CompactBlock::ReleaseBlock(box_);
       break;
     case SetEncoding::kHashtable:
-      DeleteTrie(static_cast<RecordTrie*>(box_));
+      DeleteAllocated(static_cast<RecordTrie*>(box_));
       break;
   }
 }
@@ -156,7 +146,7 @@ bool SetValue::AddToNumbers(const CompactNeedle& member, const ValueLimits& limi
     const bool added = integers.Add(member.integer());
     const uint32_t count = integers.count();
     box_ = integers.Release();
-    const bool full = count == IntSet::kCountMax || !Within(count, limits.set_intset_entries);
+    const bool full = count == IntSet::kCountMax || !WithinLimit(count, limits.set_intset_entries);
     if (added && full) BecomeTrie(limits);
     return added;
   }
@@ -168,8 +158,8 @@ bool SetValue::AddToNumbers(const CompactNeedle& member, const ValueLimits& limi
     const CompactNeedle greatest(view().At(count - 1));
     bytes_max = std::max({bytes_max, least.text_bytes(), greatest.text_bytes()});
   }
-  if (Within(count + 1, limits.set_listpack_entries) &&
-      Within(bytes_max, limits.set_listpack_value_bytes)) {
+  if (WithinLimit(count + 1, limits.set_listpack_entries) &&
+      WithinLimit(bytes_max, limits.set_listpack_value_bytes)) {
     BecomeBlock();
     return AddToBlock(member, limits);
   }
@@ -180,8 +170,8 @@ bool SetValue::AddToNumbers(const CompactNeedle& member, const ValueLimits& limi
 bool SetValue::AddToBlock(const CompactNeedle& member, const ValueLimits& limits) {
   if (view().Contains(member)) return false;
   CompactBlock block = CompactBlock::Adopt(box_);
-  if (Within(uint64_t{block.view().count()} + 1, limits.set_listpack_entries) &&
-      Within(member.text_bytes(), limits.set_listpack_value_bytes) &&
+  if (WithinLimit(uint64_t{block.view().count()} + 1, limits.set_listpack_entries) &&
+      WithinLimit(member.text_bytes(), limits.set_listpack_value_bytes) &&
       block.HasRoom(member.size_bytes())) {
     if (block.view().count() == 0) {
       block = NewRecordBlock(member, nullptr);
@@ -246,8 +236,8 @@ size_t SetValue::TakeDue(int64_t now_ms, size_t members_max,
 void SetValue::PrepareFor(size_t size_hint, const ValueLimits& limits) {
   const bool fits =
       encoding_ == SetEncoding::kHashtable ||
-      Within(size_hint, encoding_ == SetEncoding::kListpack ? limits.set_listpack_entries
-                                                            : limits.set_intset_entries);
+      WithinLimit(size_hint, encoding_ == SetEncoding::kListpack ? limits.set_listpack_entries
+                                                                 : limits.set_intset_entries);
   if (!fits) BecomeTrie(limits);
 }
 
@@ -274,7 +264,7 @@ void SetValue::BecomeTrie(const ValueLimits& limits) {
 }
 
 void SetValue::BecomeIntsetIfPossible(const ValueLimits& limits) {
-  if (encoding_ == SetEncoding::kIntset || !Within(size(), limits.set_intset_entries)) return;
+  if (encoding_ == SetEncoding::kIntset || !WithinLimit(size(), limits.set_intset_entries)) return;
   IntSet integers;
   bool only_integers = true;
   view().ForEach([&](const CompactElement& member) {

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "command/value_type.h"
-#include "resp/errors.h"
 
 namespace torc {
 namespace {
@@ -48,19 +47,6 @@ bool RemoveIfEmpty(CommandContext& context, const WritableSet& set) {
   if (set.view().size() > 0) return false;
   context.Owner(set.key).Remove(context.session.db, set.key, set.found);
   context.Notify(context.session.db, EventClass::kGeneric, "del", set.key.text);
-  return true;
-}
-
-void ReplySetMember(ReplyWriter& reply, const CompactElement& member) {
-  member.is_integer ? reply.BulkInteger(member.integer) : reply.Bulk(member.text);
-}
-
-bool CheckMemberSizes(CommandContext& context, Argv members) {
-  for (const std::string_view member : members) {
-    if (member.size() <= CompactBlock::kElementBytesMax) continue;
-    context.reply.Error(errors::kStringTooLong);
-    return false;
-  }
   return true;
 }
 

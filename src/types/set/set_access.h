@@ -6,6 +6,7 @@
 #include <optional>
 #include <string_view>
 
+#include "command/compact_elements.h"
 #include "command/context.h"
 #include "types/set/set.h"
 
@@ -40,8 +41,5 @@ bool RemoveIfEmpty(CommandContext& context, const WritableSet& set);
 inline const ValueLimits& LimitsOf(CommandContext& context, const KeyRef& key) {
   return context.Owner(key).options().limits;
 }
-void ReplySetMember(ReplyWriter& reply, const CompactElement& member);
-// Replies the error and returns false if one of the members is longer than any may be.
-bool CheckMemberSizes(CommandContext& context, Argv members);
 
 }  // namespace torc

@@ -86,7 +86,7 @@ void ReplyCombined(CommandContext& context, Operation operation, Argv keys) {
   size_t count = 0;
   Yielder yielder(context);
   Combine(operation, *std::move(sets), yielder, [&](const CompactElement& member) {
-    ReplySetMember(context.reply, member);
+    ReplyElement(context.reply, member);
     ++count;
     return true;
   });

@@ -50,7 +50,7 @@ void Saddex(CommandContext& context, ArgCursor args) {
   if (members.empty()) args.FailSyntax();
   if (!args.Done(context.reply) || RefuseUntilUpgraded(context, kFeaturePools)) return;
   const WritableSet set = WriteSet(context, key);
-  if (set.wrong_type || !CheckMemberSizes(context, members)) return;
+  if (set.wrong_type || !CheckCompactSizes(context, members)) return;
 
   const ValueLimits& limits = LimitsOf(context, key);
   SetValue value =

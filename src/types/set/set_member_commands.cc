@@ -24,7 +24,7 @@ void Sadd(CommandContext& context, ArgCursor args) {
   const KeyRef key = context.Key(args.Key());
   const Argv members = args.Rest();
   const WritableSet set = WriteSet(context, key);
-  if (set.wrong_type || !CheckMemberSizes(context, members)) return;
+  if (set.wrong_type || !CheckCompactSizes(context, members)) return;
   const ValueLimits& limits = LimitsOf(context, key);
   uint64_t added;
   if (set.found) {
@@ -209,7 +209,7 @@ void Smembers(CommandContext& context, ArgCursor args) {
   context.reply.Set(set.view.size());
   ReplyRoom room(&context.reply, set.view.size());
   set.view.ForEach([&](const CompactElement& member) {
-    ReplySetMember(context.reply, member);
+    ReplyElement(context.reply, member);
     room.Wrote();
     return true;
   });

@@ -27,7 +27,7 @@ constexpr int64_t kRepeatsMax = int64_t{1} << 26;
 void ReplyAll(CommandContext& context, const SetView& set) {
   context.reply.Set(set.size());
   set.ForEach([&](const CompactElement& member) {
-    ReplySetMember(context.reply, member);
+    ReplyElement(context.reply, member);
     return true;
   });
 }
@@ -78,7 +78,7 @@ std::vector<std::string> PopFrom(CommandContext& context, const KeyRef& key, Ent
   for (uint64_t i = 0; i < count; ++i) {
     const uint64_t position = rng.Below(value.size());
     const CompactElement member = value.view().At(position);
-    ReplySetMember(context.reply, member);
+    ReplyElement(context.reply, member);
     if (context.recording()) popped.emplace_back(CompactText(member).view());
     value.RemoveAt(position);
     pace.Step(2 * kUnitsOfPick);
@@ -130,7 +130,7 @@ void Spop(CommandContext& context, ArgCursor args) {
   SetValue value = SetValue::TakeFrom(set.found.entry);
   const uint64_t position = context.Owner(key).rng().Below(value.size());
   const CompactElement member = value.view().At(position);
-  ReplySetMember(context.reply, member);
+  ReplyElement(context.reply, member);
   context.Changed(EventClass::kSet, "spop", key.text);
   if (context.recording()) {
     context.Replay({"SREM", std::string(key.text), std::string(CompactText(member).view())});
@@ -159,7 +159,7 @@ void ReplyWithRepeats(CommandContext& context, const SetView& set, uint64_t coun
   context.reply.Array(count);
   Yielder yielder(context);
   for (uint64_t i = 0; i < count && !context.reply.is_over_limit(); ++i) {
-    ReplySetMember(context.reply, set.At(rng.Below(set.size())));
+    ReplyElement(context.reply, set.At(rng.Below(set.size())));
     yielder.Step(kUnitsOfPick);
   }
 }
@@ -173,13 +173,13 @@ void ReplyDistinct(CommandContext& context, const SetView& set, uint64_t count, 
     EvenChoice choice(size, count, rng);
     set.ForEach([&](const CompactElement& member) {
       yielder.Step(1);
-      if (choice.Takes()) ReplySetMember(context.reply, member);
+      if (choice.Takes()) ReplyElement(context.reply, member);
       return !choice.complete();
     });
     return;
   }
   ForEachChosen(size, count, rng, [&](uint64_t position) {
-    ReplySetMember(context.reply, set.At(position));
+    ReplyElement(context.reply, set.At(position));
     yielder.Step(kUnitsOfPick);
   });
 }
@@ -207,7 +207,7 @@ void Srandmember(CommandContext& context, ArgCursor args) {
   const FoundSet set = ReadSet(context, key);
   if (set.wrong_type) return;
   if (!set.exists) return context.reply.Null();
-  ReplySetMember(context.reply, set.view.At(context.Owner(key).rng().Below(set.view.size())));
+  ReplyElement(context.reply, set.view.At(context.Owner(key).rng().Below(set.view.size())));
 }
 
 constexpr CommandSpec kSrandmember = {.name = "srandmember",

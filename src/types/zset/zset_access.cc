@@ -1,15 +1,8 @@
 #include "types/zset/zset_access.h"
 
-#include "command/value_type.h"
 #include "resp/errors.h"
 
 namespace torc {
-
-ZsetKey ReadZset(CommandContext& context, const KeyRef& key) {
-  const Entry* entry = context.Read(key);
-  if (RefuseOtherType(context, entry, ValueType::kSortedSet)) return {.wrong_type = true};
-  return {.entry = entry};
-}
 
 Zset WritableZset::zset(const CommandContext& context, Entry* entry) const {
   const KeyspaceOptions& options = context.Owner(key).options();
@@ -73,17 +66,9 @@ void StoreLargeResult(CommandContext& context, const KeyRef& target, PrivateValu
   context.reply.Integer(static_cast<int64_t>(ZsetView(*stored).size()));
 }
 
-void ReplyMember(ReplyWriter& reply, const CompactElement& member) {
-  if (member.is_integer) {
-    reply.BulkInteger(member.integer);
-  } else {
-    reply.Bulk(member.text);
-  }
-}
-
 void ReplyScored(ReplyWriter& reply, const ZsetElement& element, Pairs pairs) {
   if (pairs == Pairs::kNested) reply.Array(2);
-  ReplyMember(reply, element.member);
+  ReplyElement(reply, element.member);
   reply.Double(element.score);
 }
 

@@ -6,18 +6,13 @@
 #include <span>
 #include <string_view>
 
+#include "command/compact_elements.h"
 #include "command/context.h"
+#include "command/value_type.h"
 #include "store/private_value.h"
 #include "types/zset/zset.h"
 
 namespace torc {
-
-// A key looked up for a command that reads sorted sets.
-struct ZsetKey {
-  bool wrong_type = false;       // already replied
-  const Entry* entry = nullptr;  // null: absent
-};
-ZsetKey ReadZset(CommandContext& context, const KeyRef& key);
 
 // A key looked up for a command that writes sorted sets.
 struct WritableZset {
@@ -47,7 +42,6 @@ void StoreResult(CommandContext& context, const KeyRef& target,
 void StoreLargeResult(CommandContext& context, const KeyRef& target, PrivateValue& result,
                       std::string_view event);
 
-void ReplyMember(ReplyWriter& reply, const CompactElement& member);
 // A member, then its score; in RESP3 as a pair if `Pairs` says so.
 enum class Pairs : uint8_t { kFlat, kNested };
 void ReplyScored(ReplyWriter& reply, const ZsetElement& element, Pairs pairs);

@@ -218,9 +218,4 @@ LargeZset* NewLargeZset(uint64_t hash_seed) {
   return new (Allocate(sizeof(LargeZset))) LargeZset(hash_seed);
 }
 
-void DeleteLargeZset(LargeZset* zset) {
-  zset->~LargeZset();
-  Free(zset);
-}
-
 }  // namespace torc

@@ -116,6 +116,5 @@ struct LargeZset {
 };
 
 LargeZset* NewLargeZset(uint64_t hash_seed);
-void DeleteLargeZset(LargeZset* zset);
 
 }  // namespace torc

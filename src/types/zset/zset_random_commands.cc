@@ -73,7 +73,7 @@ void ReplyRandom(CommandContext& context, const ZsetView& zset, const RandomQuer
     if (query.with_scores) {
       ReplyScored(reply, at.element(), pairs);
     } else {
-      ReplyMember(reply, at.element().member);
+      ReplyElement(reply, at.element().member);
     }
     yielder.Step(kUnitsOfPick);
   };
@@ -94,14 +94,14 @@ void Zrandmember(CommandContext& context, ArgCursor args) {
   std::optional<RandomQuery> query;
   if (!args.AtEnd()) query = ParseRandomQuery(args);
   if (!args.Done(context.reply)) return;
-  const ZsetKey zset = ReadZset(context, key);
+  const TypedKey zset = ReadTyped(context, key, ValueType::kSortedSet);
   if (zset.wrong_type) return;
   if (zset.entry == nullptr) return query ? context.reply.Array(0) : context.reply.Null();
   const ZsetView view(*zset.entry);
   Rng& rng = context.Owner(key).rng();
   if (query) return ReplyRandom(context, view, *query, rng);
   const ZsetWalk at(view, rng.Below(view.size()), ZsetWalk::Direction::kForward);
-  ReplyMember(context.reply, at.element().member);
+  ReplyElement(context.reply, at.element().member);
 }
 
 constexpr CommandSpec kZrandmember = {.name = "zrandmember",
@@ -152,7 +152,7 @@ void Zscan(CommandContext& context, ArgCursor args) {
   const KeyRef key = context.Key(args.Key());
   const auto cursor = ParseScanCursor(args.Next());
   if (!cursor) return context.reply.Error(errors::kInvalidCursor);
-  const ZsetKey zset = ReadZset(context, key);
+  const TypedKey zset = ReadTyped(context, key, ValueType::kSortedSet);
   if (zset.wrong_type) return;
   if (zset.entry == nullptr) return ReplyEmptyScan(context.reply);
   const ScanOptions options = ParseScanOptions(args, ScanKind::kScoredMembers);

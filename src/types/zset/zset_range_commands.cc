@@ -109,7 +109,7 @@ RangeQuery ParseRange(ArgCursor& args, RangeForm form) {
   ReplyRoom room(&reply, span.count);
   reply.Array(span.count);
   ForSpan(view, span, order, [&](const ZsetElement& e) {
-    ReplyMember(reply, e.member);
+    ReplyElement(reply, e.member);
     room.Wrote();
   });
 }
@@ -118,7 +118,7 @@ void ReplyRange(CommandContext& context, ArgCursor args, RangeForm form) {
   const KeyRef key = context.Key(args.Key());
   const RangeQuery query = ParseRange(args, form);
   if (!args.Done(context.reply)) return;
-  const ZsetKey zset = ReadZset(context, key);
+  const TypedKey zset = ReadTyped(context, key, ValueType::kSortedSet);
   if (zset.wrong_type) return;
   if (zset.entry == nullptr) return context.reply.Array(0);
   const ZsetView view(*zset.entry);
@@ -238,7 +238,7 @@ void Zrangestore(CommandContext& context, ArgCursor args) {
   const KeyRef source = context.Key(args.Key());
   const RangeQuery query = ParseRange(args, {.may_have_scores = false});
   if (!args.Done(context.reply)) return;
-  const ZsetKey zset = ReadZset(context, source);
+  const TypedKey zset = ReadTyped(context, source, ValueType::kSortedSet);
   if (zset.wrong_type) return;
   constexpr std::string_view kEvent = "zrangestore";
   if (zset.entry == nullptr) return StoreResult(context, target, {}, kEvent);

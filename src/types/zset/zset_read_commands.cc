@@ -10,7 +10,7 @@ namespace torc {
 namespace {
 
 void Zcard(CommandContext& context, ArgCursor args) {
-  const ZsetKey zset = ReadZset(context, context.Key(args.Key()));
+  const TypedKey zset = ReadTyped(context, context.Key(args.Key()), ValueType::kSortedSet);
   if (zset.wrong_type) return;
   context.reply.Integer(zset.entry == nullptr ? 0
                                               : static_cast<int64_t>(ZsetView(*zset.entry).size()));
@@ -32,7 +32,7 @@ void ReplyScore(ReplyWriter& reply, std::optional<double> score) {
 }
 
 void Zscore(CommandContext& context, ArgCursor args) {
-  const ZsetKey zset = ReadZset(context, context.Key(args.Key()));
+  const TypedKey zset = ReadTyped(context, context.Key(args.Key()), ValueType::kSortedSet);
   if (zset.wrong_type) return;
   if (zset.entry == nullptr) return context.reply.Null();
   ReplyScore(context.reply, ZsetView(*zset.entry).Score(args.Next()));
@@ -50,7 +50,7 @@ constexpr CommandSpec kZscore = {.name = "zscore",
                                  .available = {.reads_named_parts = true}};
 
 void Zmscore(CommandContext& context, ArgCursor args) {
-  const ZsetKey zset = ReadZset(context, context.Key(args.Key()));
+  const TypedKey zset = ReadTyped(context, context.Key(args.Key()), ValueType::kSortedSet);
   if (zset.wrong_type) return;
   const Argv members = args.Rest();
   context.reply.Array(members.size());
@@ -80,7 +80,7 @@ void ReplyRank(CommandContext& context, ArgCursor args, ZsetOrder order) {
   const bool with_score = args.Take("WITHSCORE");
   if (!args.Done(context.reply)) return;
   const auto absent = [&] { return with_score ? context.reply.NullArray() : context.reply.Null(); };
-  const ZsetKey zset = ReadZset(context, key);
+  const TypedKey zset = ReadTyped(context, key, ValueType::kSortedSet);
   if (zset.wrong_type) return;
   if (zset.entry == nullptr) return absent();
   const ZsetView view(*zset.entry);
@@ -128,7 +128,7 @@ void Zcount(CommandContext& context, ArgCursor args) {
   const std::string_view min = args.Next();
   const auto range = ParseScoreRange(min, args.Next());
   if (!range) return context.reply.Error(errors::kNotScoreRange);
-  const ZsetKey zset = ReadZset(context, key);
+  const TypedKey zset = ReadTyped(context, key, ValueType::kSortedSet);
   if (zset.wrong_type) return;
   if (zset.entry == nullptr) return context.reply.Integer(0);
   context.reply.Integer(static_cast<int64_t>(SpanOfScores(ZsetView(*zset.entry), *range).count));
@@ -149,7 +149,7 @@ void Zlexcount(CommandContext& context, ArgCursor args) {
   const std::string_view min = args.Next();
   const auto range = ParseLexRange(min, args.Next());
   if (!range) return context.reply.Error(errors::kNotLexRange);
-  const ZsetKey zset = ReadZset(context, key);
+  const TypedKey zset = ReadTyped(context, key, ValueType::kSortedSet);
   if (zset.wrong_type) return;
   if (zset.entry == nullptr) return context.reply.Integer(0);
   const RankSpan span = SpanOfMembers(ZsetView(*zset.entry), *range, ZsetOrder::kAscending);

@@ -18,7 +18,7 @@ std::string_view EncodingName(const Entry& entry) {
 void FreeValue(Entry* entry) {
   const ZsetView zset(*entry);
   if (zset.small()) return CompactBlock::ReleaseBlock(entry->value_box());
-  DeleteLargeZset(&zset.large());
+  DeleteAllocated(&zset.large());
 }
 
 void CopyValue(const Entry& from, Entry* to) {
