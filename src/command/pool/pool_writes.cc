@@ -56,4 +56,11 @@ void NoteDeletedInPool(CommandContext& context, const KeyRef& key) {
     leases->NoteDeleted(context.session.db, key);
 }
 
+void RemoveKey(CommandContext& context, const KeyRef& key, Keyspace::Found found) {
+  context.Owner(key).Remove(context.session.db, key, found);
+  NoteDeletedInPool(context, key);
+  context.Changed(EventClass::kGeneric, "del", key.text);
+  if (context.recording()) context.Replay({"DEL", std::string(key.text)});
+}
+
 }  // namespace torc

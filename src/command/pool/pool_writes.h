@@ -25,5 +25,7 @@ int64_t DeadlineInPool(CommandContext& context, const KeyRef& key, int64_t expir
 
 // A client has deleted the key, or would have if it existed. Call it after looking the key up.
 void NoteDeletedInPool(CommandContext& context, const KeyRef& key);
+// Deletes a key that exists as DEL would, whatever it holds, and has it replayed as DEL.
+void RemoveKey(CommandContext& context, const KeyRef& key, Keyspace::Found found);
 
 }  // namespace torc

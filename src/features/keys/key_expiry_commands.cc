@@ -59,13 +59,6 @@ bool ConditionsHold(const ExpireConditions& conditions, const Entry& entry, int6
   return true;
 }
 
-void ExpireAtOnce(CommandContext& context, const KeyRef& key, Keyspace::Found found) {
-  context.Owner(key).Remove(context.session.db, key, found);
-  NoteDeletedInPool(context, key);
-  context.Changed(EventClass::kGeneric, "del", key.text);
-  if (context.recording()) context.Replay({"DEL", std::string(key.text)});
-}
-
 void ExpireKey(CommandContext& context, ArgCursor args, ExpiryUnit unit) {
   const KeyRef key = context.Key(args.Key());
   const std::string_view time = args.Next();
@@ -82,7 +75,7 @@ void ExpireKey(CommandContext& context, ArgCursor args, ExpiryUnit unit) {
     return context.reply.Integer(0);
   }
   if (*deadline_ms <= context.now.value()) {
-    ExpireAtOnce(context, key, found);
+    RemoveKey(context, key, found);
   } else {
     context.Owner(key).SetExpiry(context.session.db, key, found, *deadline_ms);
     context.Changed(EventClass::kGeneric, "expire", key.text);

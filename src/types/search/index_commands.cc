@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "command/cluster/cluster_interface.h"
+#include "command/pool/pool_writes.h"
 #include "command/value_type.h"
 #include "types/search/indexes.h"
 #include "types/search/search_commands.h"
@@ -89,12 +90,6 @@ void AlterIndex(CommandContext& context, ArgCursor args) {
   PutRecord(context, {*spec, record->aliases, record->synonyms});
 }
 
-void DeleteFoundKey(CommandContext& context, const KeyRef& key, const Keyspace::Found& found) {
-  context.Owner(key).Remove(context.session.db, key, found);
-  context.Changed(EventClass::kGeneric, "del", key.text);
-  context.Replay({"DEL", std::string(key.text)});
-}
-
 // An index follows its keys, so the key goes with or without DD, as in Redis.
 void DeleteDocument(CommandContext& context, ArgCursor args) {
   const std::string_view name = args.Next();
@@ -105,7 +100,7 @@ void DeleteDocument(CommandContext& context, ArgCursor args) {
   if (record == nullptr) return;
   const Keyspace::Found found = context.Find(key);
   const bool is_covered = found && record->spec->Covers(*found.entry);
-  if (is_covered) DeleteFoundKey(context, key, found);
+  if (is_covered) RemoveKey(context, key, found);
   context.reply.Integer(is_covered ? 1 : 0);
 }
 
@@ -149,7 +144,7 @@ bool DeleteDocuments(CommandContext& context, const IndexSpec& spec) {
   for (const std::string& text : keys) {
     const KeyRef key = context.Key(text);
     const Keyspace::Found found = context.Find(key);
-    if (found) DeleteFoundKey(context, key, found);
+    if (found) RemoveKey(context, key, found);
   }
   return true;
 }

@@ -14,6 +14,7 @@
 
 #include "command/context.h"
 #include "command/expiry_args.h"
+#include "command/pool/pool_writes.h"
 #include "resp/errors.h"
 #include "types/string/string.h"
 #include "types/string/string_commands.h"

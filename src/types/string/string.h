@@ -170,8 +170,6 @@ void MakeRoomInSlices(CommandContext& context, WritableString* string, size_t si
 // As Pace counts, for a step of so many bytes: what copying them takes, to pages that are new.
 inline constexpr size_t kCopyStepBytes = size_t{32} << 10;
 inline constexpr uint64_t kCopyStepUnits = 2000;
-// Deletes a key that is there, whatever it holds.
-void RemoveKey(CommandContext& context, const KeyRef& key, Keyspace::Found found);
 
 // Logs the key as a SET of this value, with its deadline if it has one.
 void ReplayString(CommandContext& context, std::string_view key, std::string_view value,

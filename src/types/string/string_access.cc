@@ -4,7 +4,6 @@
 #include <cstring>
 
 #include "base/check.h"
-#include "command/pool/pool_writes.h"
 #include "command/value_type.h"
 #include "command/yield/yielder.h"
 #include "resp/errors.h"
@@ -51,13 +50,6 @@ void MakeRoomInSlices(CommandContext& context, WritableString* string, size_t si
   string->place.found = context.Find(string->place.key);
   TORC_CHECK(string->place.found, "a held key stays");
   longer.SwapWith(string->place.db, string->place.key, string->place.found);
-}
-
-void RemoveKey(CommandContext& context, const KeyRef& key, Keyspace::Found found) {
-  context.Owner(key).Remove(context.session.db, key, found);
-  NoteDeletedInPool(context, key);
-  context.Changed(EventClass::kGeneric, "del", key.text);
-  if (context.recording()) context.Replay({"DEL", std::string(key.text)});
 }
 
 void ReplayString(CommandContext& context, std::string_view key, std::string_view value,

@@ -2,6 +2,7 @@
 // has changed it.
 
 #include "command/context.h"
+#include "command/pool/pool_writes.h"
 #include "resp/errors.h"
 #include "types/string/string.h"
 #include "types/string/string_commands.h"
