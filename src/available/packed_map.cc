@@ -21,25 +21,14 @@ struct PackedRecord {
   size_t end;
 };
 
-// Without the checks of ByteReader, which would double the cost of a search: this file has written it.
-inline size_t TakeLength(const char** at) {
-  size_t length = 0;
-  for (int shift = 0;; shift += 7) {
-    const auto byte = static_cast<uint8_t>(*(*at)++);
-    length |= size_t{byte & 0x7fU} << shift;
-    if (byte < 0x80) [[likely]]
-      return length;
-  }
-}
-
 inline PackedRecord RecordAt(const PackedMap::Block& block, size_t offset) {
   const char* at = block.data() + offset;
-  const size_t shared = TakeLength(&at);
-  const size_t rest_bytes = TakeLength(&at);
+  const size_t shared = ReadVarint(at);
+  const size_t rest_bytes = ReadVarint(at);
   const std::string_view rest(at, rest_bytes);
   at += rest_bytes;
   const auto value_at = static_cast<size_t>(at - block.data());
-  const size_t value_bytes = TakeLength(&at);
+  const size_t value_bytes = ReadVarint(at);
   return {shared,
           rest,
           {at, value_bytes},
@@ -70,7 +59,7 @@ void Splice(PackedMap::Block* block, size_t from, size_t to, std::string_view by
 
 std::string_view PackedMap::Headed::FirstName() const {
   const char* at = block->data() + 1;
-  const size_t size = TakeLength(&at);
+  const size_t size = ReadVarint(at);
   return {at, size};
 }
 

@@ -12,8 +12,6 @@
 
 namespace torc {
 
-inline constexpr size_t kVarintBytesMax = 10;
-
 class ByteCursor {
  public:
   // At most `bytes_max` may be written. They join `out` when the cursor is destroyed.

@@ -33,6 +33,23 @@ inline uint32_t LoadBe32(const void* from) {
   return __builtin_bswap32(LoadLe<uint32_t>(from));
 }
 
+// LEB128 without checks, for bytes that this process has written.
+inline constexpr size_t kVarintBytesMax = 10;
+inline char* WriteVarint(char* to, uint64_t value) {
+  for (; value >= 0x80; value >>= 7) *to++ = static_cast<char>(value | 0x80);
+  *to++ = static_cast<char>(value);
+  return to;
+}
+inline uint64_t ReadVarint(const char*& at) {
+  uint64_t value = 0;
+  for (int shift = 0;; shift += 7) {
+    const auto byte = static_cast<uint8_t>(*at++);
+    value |= uint64_t{byte & 0x7fU} << shift;
+    if (byte < 0x80) [[likely]]
+      return value;
+  }
+}
+
 // Reads from a view that must outlive it. ok() turns false at the first read past the end.
 class ByteReader {
  public:
@@ -53,6 +70,11 @@ class ByteReader {
   uint64_t Varint() {
     const bool is_short = !rest_.empty() && static_cast<uint8_t>(rest_[0]) < 0x80;
     return is_short ? U8() : LongVarint();
+  }
+  // Fails above `max`. The default leaves room to increment a term, index or count.
+  uint64_t VarintUpTo(uint64_t max = uint64_t{1} << 62) {
+    const uint64_t number = Varint();
+    return number <= max ? number : Fail<uint64_t>();
   }
   // A view into the input of exactly `size_bytes` bytes; empty after a failure.
   std::string_view Bytes(size_t size_bytes) {

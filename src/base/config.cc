@@ -16,14 +16,6 @@ Status BadSet(std::string_view name, std::string_view reason) {
       static_cast<int>(name.size()), name.data(), static_cast<int>(reason.size()), reason.data()));
 }
 
-// CONFIG SET gives the words of a many-word parameter as one value.
-std::vector<std::string> SplitValue(std::string_view value) {
-  std::vector<std::string> words;
-  if (value.empty()) return words;
-  for (const std::string_view word : Split(value, ' ')) words.emplace_back(word);
-  return words;
-}
-
 bool HasGlobCharacters(std::string_view pattern) {
   return pattern.find_first_of("[*?") != std::string_view::npos;
 }
@@ -38,6 +30,7 @@ struct ConfigRegistry::Backup {
 
 ConfigRegistry::Parameter& ConfigRegistry::Add(Parameter parameter) {
   auto& added = *parameters_.emplace_back(std::make_unique<Parameter>(std::move(parameter)));
+  if (!added.lines && added.get) added.lines = [get = added.get] { return std::vector{get()}; };
   if (!added.file_only) added.default_value = added.get();
   const bool is_new = by_name_.emplace(Lowercase(added.spec.name), &added).second;
   TORC_CHECK(is_new, "a configuration name is declared once");

@@ -185,9 +185,9 @@ class ConfigRegistry {
     bool given = false;  // by a line of the current load
     std::function<Status(ConfigWords, ConfigSource)> set;
     std::function<std::string()> get;
-    std::function<std::vector<std::string>()> lines;
+    std::function<std::vector<std::string>()> lines{};  // by default one, of what `get` returns
     ConfigApply apply;
-    std::string default_value;
+    std::string default_value{};
   };
   // A number's field of whatever type, as 64 bits.
   struct NumberBinding {

@@ -96,12 +96,7 @@ void ConfigRegistry::YesNo(const ParameterSpec& spec, bool* field, ConfigApply a
     *field = yes;
     return Status::Ok();
   };
-  Add({.spec = spec,
-       .set = set,
-       .get = get,
-       .lines = [get] { return std::vector{get()}; },
-       .apply = std::move(apply),
-       .default_value = {}});
+  Add({.spec = spec, .set = set, .get = get, .apply = std::move(apply)});
 }
 
 void ConfigRegistry::AddInteger(const ParameterSpec& spec, const NumberBinding& field,
@@ -122,12 +117,7 @@ void ConfigRegistry::AddInteger(const ParameterSpec& spec, const NumberBinding& 
     write(*value);
     return Status::Ok();
   };
-  Add({.spec = spec,
-       .set = set,
-       .get = get,
-       .lines = [get] { return std::vector{get()}; },
-       .apply = std::move(apply),
-       .default_value = {}});
+  Add({.spec = spec, .set = set, .get = get, .apply = std::move(apply)});
 }
 
 void ConfigRegistry::AddMemory(const ParameterSpec& spec, const NumberBinding& field,
@@ -154,8 +144,7 @@ void ConfigRegistry::AddMemory(const ParameterSpec& spec, const NumberBinding& f
        .set = set,
        .get = [read] { return std::to_string(read()); },
        .lines = [read] { return std::vector{ConfigMemoryText(read())}; },
-       .apply = std::move(apply),
-       .default_value = {}});
+       .apply = std::move(apply)});
 }
 
 void ConfigRegistry::MemoryOrPercent(const ParameterSpec& spec, int64_t* field, ConfigApply apply) {
@@ -168,12 +157,7 @@ void ConfigRegistry::MemoryOrPercent(const ParameterSpec& spec, int64_t* field, 
   const auto set = [spec, field](ConfigWords words, ConfigSource) {
     return SetMemoryOrPercent(spec, words[0], field);
   };
-  Add({.spec = spec,
-       .set = set,
-       .get = get,
-       .lines = lines,
-       .apply = std::move(apply),
-       .default_value = {}});
+  Add({.spec = spec, .set = set, .get = get, .lines = lines, .apply = std::move(apply)});
 }
 
 void ConfigRegistry::AddChoice(const ParameterSpec& spec, std::span<const ConfigChoice> choices,
@@ -185,12 +169,7 @@ void ConfigRegistry::AddChoice(const ParameterSpec& spec, std::span<const Config
     write(*value);
     return Status::Ok();
   };
-  Add({.spec = spec,
-       .set = set,
-       .get = get,
-       .lines = [get] { return std::vector{get()}; },
-       .apply = std::move(apply),
-       .default_value = {}});
+  Add({.spec = spec, .set = set, .get = get, .apply = std::move(apply)});
 }
 
 void ConfigRegistry::FlagSet(const ParameterSpec& spec, std::span<const ConfigChoice> choices,
@@ -207,13 +186,7 @@ void ConfigRegistry::FlagSet(const ParameterSpec& spec, std::span<const ConfigCh
     *field = bits;
     return Status::Ok();
   };
-  Add({.spec = spec,
-       .takes_many_words = true,
-       .set = set,
-       .get = get,
-       .lines = [get] { return std::vector{get()}; },
-       .apply = std::move(apply),
-       .default_value = {}});
+  Add({.spec = spec, .takes_many_words = true, .set = set, .get = get, .apply = std::move(apply)});
 }
 
 void ConfigRegistry::Text(const ParameterSpec& spec, std::string* field, ConfigApply apply,
@@ -227,8 +200,7 @@ void ConfigRegistry::Text(const ParameterSpec& spec, std::string* field, ConfigA
        .set = set,
        .get = [field] { return *field; },
        .lines = [field] { return std::vector{QuoteConfigWord(*field)}; },
-       .apply = std::move(apply),
-       .default_value = {}});
+       .apply = std::move(apply)});
 }
 
 void ConfigRegistry::Words(const ParameterSpec& spec, std::vector<std::string>* field,
@@ -249,8 +221,7 @@ void ConfigRegistry::Words(const ParameterSpec& spec, std::vector<std::string>* 
        .set = set,
        .get = [field] { return JoinWords(*field); },
        .lines = lines,
-       .apply = std::move(apply),
-       .default_value = {}});
+       .apply = std::move(apply)});
 }
 
 void ConfigRegistry::Custom(const ParameterSpec& spec, CustomParameter parameter,
@@ -266,8 +237,7 @@ void ConfigRegistry::Custom(const ParameterSpec& spec, CustomParameter parameter
        .set = std::move(parameter.set),
        .get = std::move(parameter.get),
        .lines = std::move(parameter.lines),
-       .apply = std::move(apply),
-       .default_value = {}});
+       .apply = std::move(apply)});
 }
 
 void ConfigRegistry::Directive(std::string_view name, FileDirective directive) {
@@ -280,8 +250,7 @@ void ConfigRegistry::Directive(std::string_view name, FileDirective directive) {
        .set = set,
        .get = {},
        .lines = std::move(directive.lines),
-       .apply = {},
-       .default_value = {}});
+       .apply = {}});
 }
 
 }  // namespace torc

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "base/text.h"
 #include "base/word_reader.h"
 
 namespace torc {
@@ -46,6 +47,12 @@ std::optional<std::vector<std::string>> SplitConfigLine(std::string_view line) {
         return std::nullopt;
     }
   }
+}
+
+std::vector<std::string> SplitValue(std::string_view value) {
+  if (value.empty()) return {};
+  const std::vector<std::string_view> words = Split(value, ' ');
+  return {words.begin(), words.end()};
 }
 
 std::string JoinWords(std::span<const std::string> words) {

@@ -17,6 +17,8 @@ std::vector<std::string_view> SplitConfigLines(std::string_view text);
 // The words of a line; nothing when its quotes do not balance.
 std::optional<std::vector<std::string>> SplitConfigLine(std::string_view line);
 
+// CONFIG SET gives the words of a many-word parameter as one value.
+std::vector<std::string> SplitValue(std::string_view value);
 // With a blank between them, and without quotes.
 std::string JoinWords(std::span<const std::string> words);
 

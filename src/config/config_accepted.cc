@@ -2,6 +2,7 @@
 
 #include <array>
 
+#include "base/config_words.h"
 #include "base/text.h"
 
 namespace torc {
@@ -29,13 +30,6 @@ constexpr std::array<const char*, kAcceptedReasonCount> kReasonTexts = {
     "the names in other servers' certificates are not checked",
     "this version has no such value type, or one form of it only",
 };
-
-std::vector<std::string> WordsOf(std::string_view text) {
-  std::vector<std::string> words;
-  if (text.empty()) return words;
-  for (const std::string_view word : Split(text, ' ')) words.emplace_back(word);
-  return words;
-}
 
 bool AnyNameIsTaken(const ConfigRegistry& registry, const ParameterSpec& spec) {
   return registry.Has(spec.name) || (!spec.alias.empty() && registry.Has(spec.alias));
@@ -90,7 +84,7 @@ void AcceptedConfig::Declare(const AcceptedRow& row) {
     case AcceptedRow::Kind::kFlags:
       return DeclareChoices(value);
     case AcceptedRow::Kind::kWords:
-      value.words = WordsOf(row.text);
+      value.words = SplitValue(row.text);
       return registry_.Words(row.spec, &value.words);
   }
 }

@@ -18,16 +18,6 @@ char AsChar(uint64_t value) {
   return static_cast<char>(static_cast<uint8_t>(value));
 }
 
-// The number of bytes that hold the size of an element at its end. The bounds are Redis's: two of
-// them leave the largest number of their class to the next.
-size_t BackBytes(size_t size_bytes) {
-  if (size_bytes <= 127) return 1;
-  if (size_bytes < 16383) return 2;
-  if (size_bytes < 2097151) return 3;
-  if (size_bytes < 268435455) return 4;
-  return 5;
-}
-
 // Head and payload of the element at `at`.
 size_t BodyBytes(const char* at) {
   const uint8_t head = ByteAt(at);
@@ -101,7 +91,7 @@ PackedForm::PackedForm(std::string_view text) {
     text_ = text;
   }
   size_t body_bytes = head_bytes_ + text_.size();
-  const size_t back_bytes = BackBytes(body_bytes);
+  const size_t back_bytes = ListpackBackBytes(body_bytes);
   back_bytes_ = static_cast<uint8_t>(back_bytes);
   for (size_t i = back_bytes; i-- > 0; body_bytes >>= 7) {
     back_[i] = AsChar((body_bytes & 0x7f) | (i == 0 ? 0 : 0x80));
@@ -151,7 +141,7 @@ PackedElement ReadPacked(const char* at) {
 
 const char* NextPacked(const char* at) {
   const size_t body_bytes = BodyBytes(at);
-  return at + body_bytes + BackBytes(body_bytes);
+  return at + body_bytes + ListpackBackBytes(body_bytes);
 }
 
 const char* PrevPacked(const char* end) {

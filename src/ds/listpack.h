@@ -27,6 +27,16 @@
 
 namespace torc {
 
+// The number of bytes that hold the size of an element at its end. The bounds are Redis's: two of
+// them leave the largest number of their class to the next.
+inline size_t ListpackBackBytes(size_t size_bytes) {
+  if (size_bytes <= 127) return 1;
+  if (size_bytes < 16383) return 2;
+  if (size_bytes < 2097151) return 3;
+  if (size_bytes < 268435455) return 4;
+  return 5;
+}
+
 // An element as it lies in a sequence. Dies with the next write to it.
 struct PackedElement {
   const char* text = nullptr;  // null: an integer

@@ -17,13 +17,6 @@ namespace {
 constexpr size_t kColdPieceBytes = size_t{1} << 20;
 constexpr int kColdPiecesAtOnce = 8;
 
-void AppendAuxField(std::string_view name, std::string_view value, Buffer* out) {
-  RdbWriter writer(out);
-  writer.U8(static_cast<uint8_t>(RdbOpcode::kAux));
-  writer.String(name);
-  writer.String(value);
-}
-
 void LogNotKept(const Status& status) {
   Log(LogLevel::kWarning,
       "The state of the disk tier cannot be kept: %s. The snapshot has all keys, but the next "
@@ -64,7 +57,7 @@ ColdExport::ColdExport(std::span<Keyspace* const> shards, Disk* disk, ColdStore:
 
 void ColdExport::AppendHeaderField(Buffer* out) const {
   if (keeps_ && !tables_.empty()) {
-    AppendAuxField(kTierIdField, DecimalText::Unsigned(head_.snapshot_id).view(), out);
+    RdbWriter(out).Aux(kTierIdField, DecimalText::Unsigned(head_.snapshot_id).view());
   }
 }
 
@@ -84,7 +77,7 @@ void ColdExport::KeepStore() {
 
 Status ColdExport::WriteMark(RdbFileWriter* file) {
   Buffer mark;
-  AppendAuxField(kColdKeysField, "", &mark);
+  RdbWriter(&mark).Aux(kColdKeysField, "");
   TORC_RETURN_IF_ERROR(file->Append(mark.view()));
   head_.checksum = file->checksum();
   return Status::Ok();
@@ -101,7 +94,7 @@ Status ColdExport::WriteArchived(RdbFileWriter* file) {
     key_count_ += table.counts.keys;
   }
   Buffer field;
-  AppendAuxField(kColdArchiveField, listed, &field);
+  RdbWriter(&field).Aux(kColdArchiveField, listed);
   RdbWriter(&field).U8(kColdArchiveStop);
   return file->Append(field.view());
 }

@@ -10,36 +10,23 @@
 #include "torc/version.h"
 
 namespace torc {
-namespace {
-
-void WriteField(RdbWriter& writer, std::string_view name, std::string_view value) {
-  writer.U8(static_cast<uint8_t>(RdbOpcode::kAux));
-  writer.String(name);
-  writer.String(value);
-}
-
-void WriteField(RdbWriter& writer, std::string_view name, int64_t value) {
-  WriteField(writer, name, DecimalText(value).view());
-}
-
-}  // namespace
 
 void WriteRdbHeader(const RdbHeader& header, std::span<Keyspace* const> shards, Buffer* out) {
   out->Append(Format("REDIS%04d", kRdbVersionWritten));
   RdbWriter writer(out);
-  WriteField(writer, "redis-ver", kRedisVersion);
-  WriteField(writer, "redis-bits", 64);
-  WriteField(writer, "ctime", header.unix_s);
-  WriteField(writer, "used-mem", static_cast<int64_t>(header.used_memory_bytes));
+  writer.Aux("redis-ver", kRedisVersion);
+  writer.Aux("redis-bits", 64);
+  writer.Aux("ctime", header.unix_s);
+  writer.Aux("used-mem", static_cast<int64_t>(header.used_memory_bytes));
   if (!header.stream_id.empty()) {
-    WriteField(writer, "repl-stream-db", int64_t{header.stream_db});
-    WriteField(writer, "repl-id", header.stream_id);
-    WriteField(writer, "repl-offset", static_cast<int64_t>(header.stream_position));
+    writer.Aux("repl-stream-db", int64_t{header.stream_db});
+    writer.Aux("repl-id", header.stream_id);
+    writer.Aux("repl-offset", static_cast<int64_t>(header.stream_position));
   }
-  WriteField(writer, "aof-base", header.aof_base ? 1 : 0);
-  WriteField(writer, "torc-ver", kTorcVersion);
-  if (!header.pools.empty()) WriteField(writer, "torc-pools", header.pools);
-  for (const std::string& index : header.indexes) WriteField(writer, "torc-index", index);
+  writer.Aux("aof-base", header.aof_base ? 1 : 0);
+  writer.Aux("torc-ver", kTorcVersion);
+  if (!header.pools.empty()) writer.Aux("torc-pools", header.pools);
+  for (const std::string& index : header.indexes) writer.Aux("torc-index", index);
   for (const std::string& function : header.functions) {
     writer.U8(static_cast<uint8_t>(RdbOpcode::kFunction2));
     writer.String(function);

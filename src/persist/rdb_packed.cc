@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/bytes.h"
+#include "ds/listpack.h"
 
 namespace torc {
 namespace {
@@ -13,15 +14,6 @@ constexpr size_t kIntsetHeaderBytes = 8;
 constexpr uint8_t kPackedEnd = 0xff;
 // In a ziplist and a zipmap: the length stands in the four bytes behind this one.
 constexpr uint8_t kLongLength = 254;
-
-// How many bytes the length of an item takes that a listpack writes behind it.
-size_t BackLengthBytes(uint64_t item_bytes) {
-  if (item_bytes <= 127) return 1;
-  if (item_bytes < 16383) return 2;
-  if (item_bytes < 2097151) return 3;
-  if (item_bytes < 268435455) return 4;
-  return 5;
-}
 
 int64_t SignExtend(uint64_t value, int bits) {
   const uint64_t sign = uint64_t{1} << (bits - 1);
@@ -120,9 +112,9 @@ bool ListpackCursor::Next(PackedItem* item) {
   const size_t item_bytes = before - rest_.size();
   // At the greatest size of each width the back length has a leading zero, which the latest
   // releases of Redis and Valkey leave out.
-  const size_t narrower_bytes = BackLengthBytes(item_bytes - 1);
+  const size_t narrower_bytes = ListpackBackBytes(item_bytes - 1);
   const bool is_narrower = rest_.starts_with('\x7f');
-  return Take(is_narrower ? narrower_bytes : BackLengthBytes(item_bytes)) ? true : Break();
+  return Take(is_narrower ? narrower_bytes : ListpackBackBytes(item_bytes)) ? true : Break();
 }
 
 // --- Ziplist ---
@@ -253,7 +245,7 @@ void ListpackBuilder::Clear() {
 // The length of an item, in groups of seven bits, the last group first, all but the first marked.
 void ListpackBuilder::EndItem(size_t from) {
   const uint64_t item_bytes = bytes_.size() - from;
-  const size_t groups = BackLengthBytes(item_bytes);
+  const size_t groups = ListpackBackBytes(item_bytes);
   for (size_t i = groups; i-- > 0;) {
     const auto group = static_cast<uint8_t>((item_bytes >> (7 * i)) & 0x7f);
     bytes_.push_back(static_cast<char>(i == groups - 1 ? group : group | 0x80));

@@ -99,4 +99,14 @@ bool RdbWriter::Compressed(std::string_view bytes) {
   return true;
 }
 
+void RdbWriter::Aux(std::string_view name, std::string_view value) {
+  U8(static_cast<uint8_t>(RdbOpcode::kAux));
+  String(name);
+  String(value);
+}
+
+void RdbWriter::Aux(std::string_view name, int64_t value) {
+  Aux(name, DecimalText(value).view());
+}
+
 }  // namespace torc

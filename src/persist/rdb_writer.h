@@ -45,6 +45,9 @@ class RdbWriter {
   void MsTime(int64_t unix_ms) { Fixed(unix_ms); }
   // Bytes without a length.
   void Bytes(std::string_view bytes) { out_->Append(bytes); }
+  // An AUX field, with its opcode.
+  void Aux(std::string_view name, std::string_view value);
+  void Aux(std::string_view name, int64_t value);
 
   Buffer& out() { return *out_; }
   const RdbWriterOptions& options() const { return options_; }

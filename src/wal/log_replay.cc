@@ -100,8 +100,8 @@ Status LogReplay::TakeRecord(ByteReader* reader, uint64_t position) {
 }
 
 Status LogReplay::TakeEntries(GroupId id, Group* group, ByteReader* reader) {
-  const LogIndex first(ReadCount(reader));
-  const uint64_t count = ReadCount(reader);
+  const LogIndex first(reader->VarintUpTo());
+  const uint64_t count = reader->VarintUpTo();
   for (uint64_t i = 0; i < count && reader->ok(); ++i) {
     const LogIndex index = first + i;
     if (group == nullptr || index <= group->state.checkpoint.index) {

@@ -58,9 +58,6 @@ RecordKind RecordKindOf(Write::Kind kind) {
   return RecordKind::kVote;
 }
 
-// Numbers that leave room to count on.
-constexpr uint64_t kNumberMax = uint64_t{1} << 62;
-
 }  // namespace
 
 void AppendRecord(const Write& write, Buffer* out) {
@@ -136,12 +133,6 @@ void AppendVoteRecord(const VoteRecord& record, Buffer* out) {
   to.Vote(record.term, record.vote);
 }
 
-uint64_t ReadCount(ByteReader* reader) {
-  const uint64_t number = reader->Varint();
-  if (number > kNumberMax) reader->Invalidate();
-  return number;
-}
-
 GroupId ReadGroup(ByteReader* reader) {
   const uint64_t group = reader->Varint();
   if (group > UINT32_MAX) reader->Invalidate();
@@ -158,7 +149,7 @@ void ReadVote(ByteReader* reader, Term* term, std::optional<Member>* vote) {
 
 Checkpoint ReadCheckpoint(ByteReader* reader) {
   Checkpoint checkpoint;
-  checkpoint.index = LogIndex(ReadCount(reader));
+  checkpoint.index = LogIndex(reader->VarintUpTo());
   checkpoint.term = Term(reader->Varint());
   auto membership = DecodeMembership(reader->Blob(reader->remaining()));
   if (!membership.has_value()) {

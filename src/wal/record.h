@@ -63,8 +63,6 @@ size_t EntriesForOneRecord(std::span<const LogEntry> entries);
 inline RecordKind ReadKind(ByteReader* reader) {
   return static_cast<RecordKind>(reader->U8());
 }
-// An index or a number of things.
-uint64_t ReadCount(ByteReader* reader);
 GroupId ReadGroup(ByteReader* reader);
 void ReadVote(ByteReader* reader, Term* term, std::optional<Member>* vote);
 Checkpoint ReadCheckpoint(ByteReader* reader);

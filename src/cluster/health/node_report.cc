@@ -38,18 +38,12 @@ auto ReadList(ByteReader* reader, size_t count_max, const ReadItem& read) {
   return items;
 }
 
-uint64_t ReadUpTo(ByteReader* reader, uint64_t max) {
-  const uint64_t number = reader->Varint();
-  if (number > max) reader->Invalidate();
-  return number;
-}
-
 void WriteReportedGroup(GroupId group, ByteWriter* writer) {
   writer->Varint(group == kTopologyGroup ? kSlotCount : group.value());
 }
 
 GroupId ReadReportedGroup(ByteReader* reader) {
-  const uint64_t number = ReadUpTo(reader, kSlotCount);
+  const uint64_t number = reader->VarintUpTo(kSlotCount);
   return number == kSlotCount ? kTopologyGroup : GroupId(static_cast<uint32_t>(number));
 }
 
@@ -71,9 +65,9 @@ void WriteUnserved(const UnservedGroup& unserved, ByteWriter* writer) {
 
 UnservedGroup ReadUnserved(ByteReader* reader) {
   UnservedGroup unserved{.group = ReadReportedGroup(reader)};
-  unserved.generation = ReadUpTo(reader, kGenerationMax);
+  unserved.generation = reader->VarintUpTo(kGenerationMax);
   unserved.copy = static_cast<UnservedGroup::Copy>(
-      ReadUpTo(reader, static_cast<uint64_t>(UnservedGroup::Copy::kDamaged)));
+      reader->VarintUpTo(static_cast<uint64_t>(UnservedGroup::Copy::kDamaged)));
   unserved.last_term = Term(reader->Varint());
   unserved.last_index = LogIndex(reader->Varint());
   return unserved;
@@ -97,20 +91,20 @@ ReportedLoad ReadNodeLoad(ByteReader* reader) {
   load.evicts = (flags & kLoadEvicts) != 0;
   load.balances = (flags & kLoadBalances) != 0;
   load.is_moving = (flags & kLoadIsMoving) != 0;
-  load.threads = static_cast<uint32_t>(ReadUpTo(reader, ReportedLoad::kThreadsMax));
+  load.threads = static_cast<uint32_t>(reader->VarintUpTo(ReportedLoad::kThreadsMax));
   if (load.threads == 0) reader->Invalidate();
-  load.cpu_percent = static_cast<uint32_t>(ReadUpTo(reader, uint64_t{100} * load.threads));
-  load.evictions_per_s = static_cast<uint32_t>(ReadUpTo(reader, UINT32_MAX));
-  load.limit_bytes = ReadUpTo(reader, ReportedLoad::kBytesMax);
-  load.used_bytes = ReadUpTo(reader, ReportedLoad::kBytesMax);
-  load.data_bytes = ReadUpTo(reader, ReportedLoad::kBytesMax);
+  load.cpu_percent = static_cast<uint32_t>(reader->VarintUpTo(uint64_t{100} * load.threads));
+  load.evictions_per_s = static_cast<uint32_t>(reader->VarintUpTo(UINT32_MAX));
+  load.limit_bytes = reader->VarintUpTo(ReportedLoad::kBytesMax);
+  load.used_bytes = reader->VarintUpTo(ReportedLoad::kBytesMax);
+  load.data_bytes = reader->VarintUpTo(ReportedLoad::kBytesMax);
   return load;
 }
 
 NodeReport ReadNodeReport(ByteReader* reader) {
   NodeReport report;
   report.ailment =
-      static_cast<Ailment>(ReadUpTo(reader, static_cast<uint64_t>(Ailment::kFailedDisk)));
+      static_cast<Ailment>(reader->VarintUpTo(static_cast<uint64_t>(Ailment::kFailedDisk)));
   const uint8_t flags = reader->U8();
   report.is_whole = (flags & kReportIsWhole) != 0;
   report.is_damaged = (flags & kReportIsDamaged) != 0;
@@ -202,12 +196,12 @@ std::optional<std::vector<RecoveryOrder>> DecodeRecoveryOrders(std::string_view 
   ByteReader reader(bytes);
   if (reader.U8() != static_cast<uint8_t>(PayloadContent::kRecoveryOrders)) return std::nullopt;
   auto orders = ReadList(&reader, kReportedGroupsMax, [](ByteReader* from) {
-    const RecoveryOrder order{ReadUnserved(from), ReadUpTo(from, kGenerationMax)};
+    const RecoveryOrder order{ReadUnserved(from), from->VarintUpTo(kGenerationMax)};
     if (order.generation <= order.from.generation) from->Invalidate();
     return order;
   });
   if (reader.remaining() > 0) {
-    for (RecoveryOrder& order : orders) order.drops_copy = ReadUpTo(&reader, 1) == 1;
+    for (RecoveryOrder& order : orders) order.drops_copy = reader.VarintUpTo(1) == 1;
   }
   if (!reader.done()) return std::nullopt;
   return orders;

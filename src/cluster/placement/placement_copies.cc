@@ -24,15 +24,6 @@ CopyBalancer::CopyBalancer(const Ring& ring, const std::vector<Ring::Position>& 
                            PlacementDraft* draft)
     : ring_(ring), places_(places), quantum_(quantum), draft_(*draft) {}
 
-template <typename Predicate>
-CopyBalancer::Nodes CopyBalancer::NodesWhere(Predicate predicate) const {
-  Nodes nodes;
-  for (int node = 0; node < draft_.node_count(); ++node) {
-    if (predicate(node)) nodes.push_back(node);
-  }
-  return nodes;
-}
-
 void CopyBalancer::Fill() {
   const bool fresh = draft_.AllVacant();
   for (int position = 0; position < draft_.size(); ++position) {
@@ -112,7 +103,7 @@ int CopyBalancer::KeepsMin(double share) const {
 
 void CopyBalancer::Rebalance() {
   const Nodes hungry =
-      NodesWhere([&](int n) { return draft_.load(n) < HungryBelow(draft_.share(n)); });
+      draft_.NodesWhere([&](int n) { return draft_.load(n) < HungryBelow(draft_.share(n)); });
   int wanted = 0;
   for (const int node : hungry) wanted += RoundedDown(draft_.share(node)) - draft_.load(node);
   SetKeeps(wanted);
@@ -164,9 +155,9 @@ void CopyBalancer::Feed(int node) {
   const int goal = RoundedDown(draft_.share(node));
   while (draft_.load(node) < goal) {
     const int want = goal - draft_.load(node);
-    if (MovePiece(NodesWhere(overloaded), {node}, want, Moves::kAny)) continue;
-    if (MovePiece(NodesWhere(has_spare), {node}, want, Moves::kAny)) continue;
-    if (!MoveAlongChain(NodesWhere(above_share), {node}, want, Moves::kAny)) return;
+    if (MovePiece(draft_.NodesWhere(overloaded), {node}, want, Moves::kAny)) continue;
+    if (MovePiece(draft_.NodesWhere(has_spare), {node}, want, Moves::kAny)) continue;
+    if (!MoveAlongChain(draft_.NodesWhere(above_share), {node}, want, Moves::kAny)) return;
   }
 }
 
@@ -177,15 +168,15 @@ void CopyBalancer::Relieve(int node) {
   // Places first assigned to the node in this plan can be reassigned without moving data.
   while (draft_.load(node) > RoundedUp(share)) {
     const int want = draft_.load(node) - RoundedUp(share);
-    if (MovePiece({node}, NodesWhere(below_share), want, Moves::kFreeOnly)) continue;
-    if (!MoveAlongChain({node}, NodesWhere(below_share), want, Moves::kFreeOnly)) break;
+    if (MovePiece({node}, draft_.NodesWhere(below_share), want, Moves::kFreeOnly)) continue;
+    if (!MoveAlongChain({node}, draft_.NodesWhere(below_share), want, Moves::kFreeOnly)) break;
   }
   while (draft_.load(node) > LoadMax(node)) {
     const int want = draft_.load(node) - LoadMax(node);
-    if (MovePiece({node}, NodesWhere(below_share), want, Moves::kAny)) continue;
-    if (MoveAlongChain({node}, NodesWhere(below_share), want, Moves::kAny)) continue;
-    if (MovePiece({node}, NodesWhere(below_max), want, Moves::kAny)) continue;
-    if (!MoveAlongChain({node}, NodesWhere(below_max), want, Moves::kAny)) return;
+    if (MovePiece({node}, draft_.NodesWhere(below_share), want, Moves::kAny)) continue;
+    if (MoveAlongChain({node}, draft_.NodesWhere(below_share), want, Moves::kAny)) continue;
+    if (MovePiece({node}, draft_.NodesWhere(below_max), want, Moves::kAny)) continue;
+    if (!MoveAlongChain({node}, draft_.NodesWhere(below_max), want, Moves::kAny)) return;
   }
 }
 

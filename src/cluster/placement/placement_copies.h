@@ -81,8 +81,6 @@ class CopyBalancer {
   std::vector<int> SegmentStarts() const;
   void SetKeeps(int wanted);
   void Apply(const Piece& piece);
-  template <typename Predicate>
-  Nodes NodesWhere(Predicate predicate) const;
 
   const Ring& ring_;
   const std::vector<Ring::Position>& places_;

@@ -28,6 +28,14 @@ class PlacementDraft {
   int size() const { return size_; }
   int copies() const { return copies_; }
   int node_count() const { return static_cast<int>(nodes_.size()); }
+  template <typename Predicate>
+  std::vector<int> NodesWhere(Predicate predicate) const {
+    std::vector<int> nodes;
+    for (int node = 0; node < node_count(); ++node) {
+      if (predicate(node)) nodes.push_back(node);
+    }
+    return nodes;
+  }
   double share(int node) const { return nodes_[static_cast<size_t>(node)].share; }
   int load(int node) const { return load_[static_cast<size_t>(node)]; }
   // A position's owners, sorted by node index; vacant places come first.

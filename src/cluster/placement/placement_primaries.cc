@@ -22,15 +22,6 @@ PrimaryBalancer::PrimaryBalancer(const Ring& ring, const std::vector<Ring::Posit
   }
 }
 
-template <typename Predicate>
-PrimaryBalancer::Nodes PrimaryBalancer::NodesWhere(Predicate predicate) const {
-  Nodes nodes;
-  for (int node = 0; node < draft_.node_count(); ++node) {
-    if (predicate(node)) nodes.push_back(node);
-  }
-  return nodes;
-}
-
 int PrimaryBalancer::CapAtTurn(int node, int turn) const {
   const double share = share_[static_cast<size_t>(node)];
   if (turn == 0) return RoundedDown(0.97 * share);
@@ -139,7 +130,7 @@ void PrimaryBalancer::Feed(int node) {
     return load(n) > RoundedDown(share_[static_cast<size_t>(n)]);
   };
   while (load(node) < goal) {
-    if (!Shift(NodesWhere(above_share), {node}, goal - load(node))) return;
+    if (!Shift(draft_.NodesWhere(above_share), {node}, goal - load(node))) return;
   }
 }
 
@@ -152,8 +143,8 @@ void PrimaryBalancer::Relieve(int node) {
   const auto below_max = [&](int n) { return load(n) < LoadMax(share_[static_cast<size_t>(n)]); };
   while (load(node) > RoundedUp(share)) {
     const int want = load(node) - RoundedUp(share);
-    if (Shift({node}, NodesWhere(below_share), want)) continue;
-    if (load(node) <= LoadMax(share) || !Shift({node}, NodesWhere(below_max), want)) return;
+    if (Shift({node}, draft_.NodesWhere(below_share), want)) continue;
+    if (load(node) <= LoadMax(share) || !Shift({node}, draft_.NodesWhere(below_max), want)) return;
   }
 }
 

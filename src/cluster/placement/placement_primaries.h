@@ -48,8 +48,6 @@ class PrimaryBalancer {
   void FindEdges();
   Nodes FindChain(const Nodes& donors, const Nodes& receivers) const;
   void Hand(const Segment& segment, int count, int to);
-  template <typename Predicate>
-  Nodes NodesWhere(Predicate predicate) const;
   int& primary(int position) { return primary_[static_cast<size_t>(position)]; }
   int load(int node) const { return load_[static_cast<size_t>(node)]; }
   size_t Edge(int from, int to) const {

@@ -7,8 +7,6 @@ namespace {
 
 // A node has at most a replica of each partition and one of the topology.
 constexpr uint64_t kGroupMembersMax = kSlotCount + 1;
-// The limit for terms, indexes and births: it leaves room to increment them without overflow.
-constexpr uint64_t kCountableMax = uint64_t{1} << 62;
 constexpr size_t kMembershipBytesMax = 4096;
 
 void WriteMemberOfNode(const Member& member, ByteWriter* writer) {
@@ -16,17 +14,11 @@ void WriteMemberOfNode(const Member& member, ByteWriter* writer) {
   writer->Varint(member.birth);
 }
 
-uint64_t ReadCountable(ByteReader* reader) {
-  const uint64_t number = reader->Varint();
-  if (number > kCountableMax) reader->Invalidate();
-  return number;
-}
-
 Member ReadMemberOfNode(NodeId node, ByteReader* reader) {
   Member member;
   member.node = node;
   member.incarnation = Incarnation(reader->U64());
-  member.birth = ReadCountable(reader);
+  member.birth = reader->VarintUpTo();
   return member;
 }
 
@@ -76,9 +68,9 @@ std::optional<TopologyTransfer> DecodeTransfer(NodeId from, NodeId to, std::stri
   send.group = kTopologyGroup;
   send.from = ReadMemberOfNode(from, &reader);
   send.to = ReadMemberOfNode(to, &reader);
-  send.term = Term(ReadCountable(&reader));
-  send.checkpoint.index = LogIndex(ReadCountable(&reader));
-  send.checkpoint.term = Term(ReadCountable(&reader));
+  send.term = Term(reader.VarintUpTo());
+  send.checkpoint.index = LogIndex(reader.VarintUpTo());
+  send.checkpoint.term = Term(reader.VarintUpTo());
   const auto membership = DecodeMembership(reader.Blob(kMembershipBytesMax));
   if (!membership.has_value()) return std::nullopt;
   send.checkpoint.membership = *membership;
@@ -110,7 +102,7 @@ std::optional<std::vector<GroupMember>> DecodeGroupMembers(PayloadContent conten
   for (uint64_t i = 0; i < count && reader.ok(); ++i) {
     const GroupId group(reader.U32());
     const Member member = ReadMemberOfNode(node, &reader);
-    members.push_back({group, member, Term(ReadCountable(&reader))});
+    members.push_back({group, member, Term(reader.VarintUpTo())});
   }
   if (!reader.done()) return std::nullopt;
   return members;

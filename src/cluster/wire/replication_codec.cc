@@ -57,16 +57,16 @@ RaftMessage ReadMessage(NodeId from, NodeId to, ByteReader* reader) {
   message.group = GroupId(reader->U32());
   message.from.node = from;
   message.from.incarnation = Incarnation(reader->U64());
-  message.from.birth = ReadRaftNumber(reader);
+  message.from.birth = reader->VarintUpTo();
   message.to.node = to;
   message.to.incarnation = Incarnation(reader->U64());
-  message.to.birth = ReadRaftNumber(reader);
-  message.term = Term(ReadRaftNumber(reader));
-  message.index = LogIndex(ReadRaftNumber(reader));
-  message.index_term = Term(ReadRaftNumber(reader));
-  message.commit = LogIndex(ReadRaftNumber(reader));
-  message.hint = LogIndex(ReadRaftNumber(reader));
-  message.round = Round(ReadRaftNumber(reader));
+  message.to.birth = reader->VarintUpTo();
+  message.term = Term(reader->VarintUpTo());
+  message.index = LogIndex(reader->VarintUpTo());
+  message.index_term = Term(reader->VarintUpTo());
+  message.commit = LogIndex(reader->VarintUpTo());
+  message.hint = LogIndex(reader->VarintUpTo());
+  message.round = Round(reader->VarintUpTo());
   if ((flags & kHasEntries) != 0) {
     ReadEntriesOf(&message, reader->Varint(), reader);
   } else if (message.kind == RaftMessage::Kind::kBegin) {

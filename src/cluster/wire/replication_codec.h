@@ -40,14 +40,7 @@ void EncodeBatch(const MessageBatch& batch, std::string* out);
 // decoded too, so that no malformed one enters a log.
 std::optional<MessageBatch> DecodeBatch(NodeId from, NodeId to, std::string_view bytes);
 
-// These two invalidate the reader at what is malformed.
-// Reads an index, a term or a count. Large ones are rejected, so that incrementing one cannot overflow.
-inline uint64_t ReadRaftNumber(ByteReader* reader) {
-  const uint64_t number = reader->Varint();
-  if (number > uint64_t{1} << 62) reader->Invalidate();
-  return number;
-}
-// Adds `count` entries to a message that has none.
+// Adds `count` entries to a message that has none. Invalidates the reader at what is malformed.
 void ReadEntriesOf(RaftMessage* message, uint64_t count, ByteReader* reader);
 
 }  // namespace torc::cluster

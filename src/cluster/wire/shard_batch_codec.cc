@@ -71,15 +71,15 @@ bool ShardBatchReader::Next(RaftMessage* message) {
   const uint64_t group = reader_.Varint();
   if (message->kind > RaftMessage::Kind::kLeaseReturn || group > UINT32_MAX) reader_.Invalidate();
   message->group = GroupId(static_cast<uint32_t>(group));
-  message->from = {from_.node, from_.incarnation, ReadRaftNumber(&reader_)};
-  message->to = {to_.node, to_.incarnation, ReadRaftNumber(&reader_)};
-  message->term = Term(ReadRaftNumber(&reader_));
-  message->index = LogIndex(ReadRaftNumber(&reader_));
-  message->round = Round(ReadRaftNumber(&reader_));
+  message->from = {from_.node, from_.incarnation, reader_.VarintUpTo()};
+  message->to = {to_.node, to_.incarnation, reader_.VarintUpTo()};
+  message->term = Term(reader_.VarintUpTo());
+  message->index = LogIndex(reader_.VarintUpTo());
+  message->round = Round(reader_.VarintUpTo());
   const bool is_long = (first & kLongBit) != 0;
-  message->index_term = Term(is_long ? ReadRaftNumber(&reader_) : 0);
-  message->commit = LogIndex(is_long ? ReadRaftNumber(&reader_) : 0);
-  message->hint = LogIndex(is_long ? ReadRaftNumber(&reader_) : 0);
+  message->index_term = Term(is_long ? reader_.VarintUpTo() : 0);
+  message->commit = LogIndex(is_long ? reader_.VarintUpTo() : 0);
+  message->hint = LogIndex(is_long ? reader_.VarintUpTo() : 0);
   message->entries.clear();
   const uint64_t count = is_long ? reader_.Varint() : 0;
   if (count > 0 || message->kind == RaftMessage::Kind::kBegin)

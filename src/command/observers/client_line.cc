@@ -24,12 +24,6 @@ uint64_t SubscriptionCount(const Session& session, ChannelKind kind) {
   return session.subscriptions == nullptr ? 0 : session.subscriptions->Count(kind);
 }
 
-bool WatchesChanged(const Session& session, UnixMs now) {
-  return std::any_of(session.watches.begin(), session.watches.end(), [now](const auto& watched) {
-    return watched.first->Changed(watched.second, now);
-  });
-}
-
 std::string LastCommand(const Session& session) {
   const CommandSpec* spec = session.last_command;
   if (spec == nullptr) return "NULL";
@@ -55,7 +49,7 @@ std::string ClientFlagLetters(const Session& session, const Transport& transport
     if (session.tracking->redirect_broken) letters += 'R';
     if (session.tracking->broadcast) letters += 'B';
   }
-  if (WatchesChanged(session, now)) letters += 'd';
+  if (AnyWatchedKeyChanged(session, now)) letters += 'd';
   if (session.close_after_reply) letters += 'c';
   if (transport.unix_socket) letters += 'U';
   if (IsEventual(session.reads.copies)) letters += 'r';

@@ -3,6 +3,7 @@
 // Session: what a client is to the engine, without its socket. The server gives each connection
 // one; tests and embedders make them by hand.
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -173,6 +174,12 @@ inline bool IsCoordinated(const Session& session) {
 // Its command waits for keys, or for something else that may never come.
 inline bool IsBlocked(const Session& session) {
   return session.blocked != nullptr || (session.cluster != nullptr && session.cluster->is_blocked);
+}
+
+inline bool AnyWatchedKeyChanged(const Session& session, UnixMs now) {
+  return std::any_of(session.watches.begin(), session.watches.end(), [now](const auto& watched) {
+    return watched.first->Changed(watched.second, now);
+  });
 }
 
 // Lets go of all watched keys. Their shards must be borrowed.

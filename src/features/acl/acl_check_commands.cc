@@ -53,12 +53,6 @@ constexpr CommandSpec kCat =
     AclSpec("cat", AtLeast(2), 0, "[category]", "O(N) with N the number of commands",
             "Lists the categories of commands, or the commands of one.");
 
-bool ArityFits(const Command& command, size_t argc) {
-  const auto count = static_cast<int64_t>(argc);
-  const int arity = command.spec.arity.value;
-  return arity >= 0 ? count == arity : count >= -arity;
-}
-
 void DryRun(CommandContext& context, ArgCursor args) {
   const std::string_view name = args.Next();
   const AclUser* user = context.services.process->access->users.Find(name);
@@ -74,7 +68,7 @@ void DryRun(CommandContext& context, ArgCursor args) {
     return context.reply.Error("ERR Command '" + std::string(errors::ShownText(call[0])) +
                                "' not found");
   }
-  if (!ArityFits(*command, call.size())) {
+  if (!command->ArityFits(call.size())) {
     return context.reply.Error(errors::WrongArgumentCount(command->full_name));
   }
   AclCall checked(*command, call, context.session.db);

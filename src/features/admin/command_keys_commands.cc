@@ -11,12 +11,6 @@
 namespace torc {
 namespace {
 
-bool ArityFits(const Command& command, size_t argc) {
-  const auto count = static_cast<int64_t>(argc);
-  const int arity = command.spec.arity.value;
-  return arity >= 0 ? count == arity : count >= -arity;
-}
-
 // The keys of the call that the arguments spell; replies the error and returns nothing if there are
 // none.
 std::optional<std::vector<KeyArgument>> KeysOfCall(CommandContext& context, Argv call) {
@@ -32,7 +26,7 @@ std::optional<std::vector<KeyArgument>> KeysOfCall(CommandContext& context, Argv
     context.reply.Error("ERR The command has no key arguments");
     return std::nullopt;
   }
-  if (!ArityFits(*command, call.size())) {
+  if (!command->ArityFits(call.size())) {
     context.reply.Error("ERR Invalid number of arguments specified for command");
     return std::nullopt;
   }

@@ -46,12 +46,6 @@ constexpr CommandSpec kMulti = AtOnce(TransactionSpec(
     "multi", Exactly(1), "1.2.0", "O(1)",
     "Begins a transaction: the commands that follow are kept until EXEC runs them."));
 
-bool AnyWatchedKeyChanged(const Session& session, UnixMs now) {
-  return std::any_of(session.watches.begin(), session.watches.end(), [now](const auto& watched) {
-    return watched.first->Changed(watched.second, now);
-  });
-}
-
 // All queued commands, with their first keys prefetched.
 std::vector<PreparedCommand> PrefetchQueue(const CommandContext& context,
                                            const Transaction& transaction) {

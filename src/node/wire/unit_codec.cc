@@ -10,7 +10,6 @@
 namespace torc::cluster {
 namespace {
 
-constexpr size_t kVarintBytesMax = 10;
 // Buffer capacity above this, left by an unusually large unit, is released.
 constexpr size_t kSpareBytesMax = size_t{64} << 10;
 constexpr uint8_t kFirstPart = 2;
@@ -18,12 +17,6 @@ constexpr uint8_t kNextPart = 3;
 constexpr uint8_t kLastPart = 4;
 // Starts like a request, and is as long as a value's header.
 constexpr std::string_view kAssemblyHead = "*               ";
-
-char* WriteVarint(char* to, uint64_t value) {
-  for (; value >= 0x80; value >>= 7) *to++ = static_cast<char>(value | 0x80);
-  *to++ = static_cast<char>(value);
-  return to;
-}
 
 // Predicts a unit's size from its first part, assuming that the unit ends soon after the argument
 // that is cut there. That holds for a unit with a large value, which is then copied only once.

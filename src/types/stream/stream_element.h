@@ -96,20 +96,4 @@ inline bool StreamElementIs(const char*& at, std::string_view text) {
 // What an integer would take in a listpack.
 uint32_t ListpackBytesOf(int64_t integer);
 
-// LEB128.
-inline char* WriteVarint(char* to, uint64_t value) {
-  for (; value >= 0x80; value >>= 7) *to++ = static_cast<char>(value | 0x80);
-  *to++ = static_cast<char>(value);
-  return to;
-}
-inline uint64_t ReadVarint(const char*& at) {
-  uint64_t value = 0;
-  for (int shift = 0;; shift += 7) {
-    const auto byte = static_cast<uint8_t>(*at++);
-    value |= uint64_t{byte & 0x7fU} << shift;
-    if (byte < 0x80) return value;
-  }
-}
-inline constexpr size_t kVarintBytesMax = 10;
-
 }  // namespace torc
