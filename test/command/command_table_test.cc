@@ -14,6 +14,7 @@
 #include "base/text.h"
 #include "command/spec/command_registry.h"
 #include "command/spec/doc_syntax.h"
+#include "command/spec/syntax_text.h"
 #include "engine/all_rooms.h"
 #include "features/admin/command_description.h"
 

@@ -51,8 +51,6 @@ struct DocArgument {
 // Nothing if the text does not keep to the rules above (a test sees to it that every command's
 // does).
 std::optional<std::vector<DocArgument>> ParseSyntax(const CommandSpec& spec);
-// The tree as text again, in the form that ParseSyntax reads.
-std::string SyntaxText(const std::vector<DocArgument>& arguments);
 // "string", "integer", …, "pure-token", "oneof", "block".
 std::string_view DocKindName(DocArgument::Kind kind);
 

@@ -1,4 +1,5 @@
 #include "command/spec/doc_syntax.h"
+#include "command/spec/syntax_text.h"
 
 #include <doctest/doctest.h>
 

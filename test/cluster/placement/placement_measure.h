@@ -1,6 +1,6 @@
 #pragma once
 
-// Measures of a placement's quality. Tests, plots and an operator's report use the same numbers.
+// Measures of a placement's quality. Tests and the plots of utils/bench/placement use the same numbers.
 
 #include <span>
 #include <vector>
