@@ -1,6 +1,6 @@
 #pragma once
 
-// The fields, values and members of hashes, sets and sorted sets, on their way in and out.
+// The elements of hashes, sets, sorted sets and streams on their way in and out.
 
 #include "command/context.h"
 #include "ds/compact_block.h"

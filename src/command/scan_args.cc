@@ -84,10 +84,11 @@ ScanOptions ParseScanOptions(ArgCursor& args, ScanKind kind) {
   return options;
 }
 
-void ReplyEmptyScan(ReplyWriter& reply) {
+void ReplyScan(ReplyWriter& reply, uint64_t cursor, std::span<const std::string> found) {
   reply.Array(2);
-  reply.Bulk("0");
-  reply.Array(0);
+  reply.Bulk(DecimalText::Unsigned(cursor).view());
+  reply.Array(found.size());
+  for (const std::string& text : found) reply.Bulk(text);
 }
 
 }  // namespace torc

@@ -4,6 +4,8 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
+#include <string>
 #include <string_view>
 
 #include "base/glob.h"
@@ -67,7 +69,6 @@ enum class ScanKind : uint8_t { kKeys, kFields, kMembers, kScoredMembers };
 // Reads MATCH, COUNT and what else this kind of scan takes; errors are latched.
 ScanOptions ParseScanOptions(ArgCursor& args, ScanKind kind);
 
-// The reply of a scan that found nothing, cursor 0.
-void ReplyEmptyScan(ReplyWriter& reply);
+void ReplyScan(ReplyWriter& reply, uint64_t cursor, std::span<const std::string> found);
 
 }  // namespace torc

@@ -1,9 +1,5 @@
 #include "command/spec/key_extraction.h"
 
-#include <algorithm>
-
-#include "base/key_slot.h"
-
 namespace torc {
 namespace {
 

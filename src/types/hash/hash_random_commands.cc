@@ -13,8 +13,6 @@
 namespace torc {
 namespace {
 
-constexpr std::string_view kCountRange =
-    "ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807";
 // Fields with repetitions in one reply: some gigabyte of it.
 constexpr int64_t kRepeatsMax = int64_t{1} << 26;
 
@@ -90,7 +88,7 @@ void Hrandfield(CommandContext& context, ArgCursor args) {
     return ReplyElement(context.reply, hash.view.At(position).key());
   }
   const int64_t count = args.Integer();
-  if (args.ok() && count < -kMax) args.Fail(kCountRange);
+  if (args.ok() && count < -kMax) args.Fail(errors::kRandomCountRange);
   const Values values = args.Take("WITHVALUES") ? Values::kYes : Values::kNo;
   if (!args.Done(context.reply)) return;
   if (values == Values::kYes && (count < -kMax / 2 || count > kMax / 2)) {

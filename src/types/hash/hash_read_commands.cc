@@ -149,7 +149,7 @@ void Hscan(CommandContext& context, ArgCursor args) {
   if (!cursor) return context.reply.Error(errors::kInvalidCursor);
   const FoundHash hash = ReadHash(context, key);
   if (hash.wrong_type) return;
-  if (!hash.exists) return ReplyEmptyScan(context.reply);
+  if (!hash.exists) return ReplyScan(context.reply, 0, {});
   const ScanOptions options = ParseScanOptions(args, ScanKind::kFields);
   if (!args.Done(context.reply)) return;
   std::vector<std::string> elements;
@@ -166,10 +166,7 @@ void Hscan(CommandContext& context, ArgCursor args) {
           return true;
         });
   } while (next.position != 0 && (seen < options.count || !next.fits()));
-  context.reply.Array(2);
-  context.reply.Bulk(DecimalText::Unsigned(next.ForClient()).view());
-  context.reply.Array(elements.size());
-  for (const std::string& element : elements) context.reply.Bulk(element);
+  ReplyScan(context.reply, next.ForClient(), elements);
 }
 
 constexpr CommandSpec kHscan = {

@@ -232,7 +232,7 @@ void Sscan(CommandContext& context, ArgCursor args) {
   if (!cursor) return context.reply.Error(errors::kInvalidCursor);
   const FoundSet set = ReadSet(context, key);
   if (set.wrong_type) return;
-  if (!set.exists) return ReplyEmptyScan(context.reply);
+  if (!set.exists) return ReplyScan(context.reply, 0, {});
   const ScanOptions options = ParseScanOptions(args, ScanKind::kMembers);
   if (!args.Done(context.reply)) return;
   std::vector<std::string> members;
@@ -246,10 +246,7 @@ void Sscan(CommandContext& context, ArgCursor args) {
       return true;
     });
   } while (next.position != 0 && (seen < options.count || !next.fits()));
-  context.reply.Array(2);
-  context.reply.Bulk(DecimalText::Unsigned(next.ForClient()).view());
-  context.reply.Array(members.size());
-  for (const std::string& member : members) context.reply.Bulk(member);
+  ReplyScan(context.reply, next.ForClient(), members);
 }
 
 constexpr CommandSpec kSscan = {

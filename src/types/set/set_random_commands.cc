@@ -18,9 +18,6 @@
 namespace torc {
 namespace {
 
-constexpr std::string_view kCountRange =
-    "ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807";
-
 // Members with repetitions in one reply: some gigabyte of it.
 constexpr int64_t kRepeatsMax = int64_t{1} << 26;
 
@@ -187,7 +184,8 @@ void ReplyDistinct(CommandContext& context, const SetView& set, uint64_t count, 
 void RandomCount(CommandContext& context, const KeyRef& key, std::string_view count_text) {
   const auto count = ParseInt64(count_text);
   if (!count) return context.reply.Error(errors::kNotInteger);
-  if (*count == std::numeric_limits<int64_t>::min()) return context.reply.Error(kCountRange);
+  if (*count == std::numeric_limits<int64_t>::min())
+    return context.reply.Error(errors::kRandomCountRange);
   const FoundSet set = ReadSet(context, key);
   if (set.wrong_type) return;
   if (!set.exists || *count == 0) return context.reply.Array(0);

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "base/check.h"
+#include "command/compact_elements.h"
 #include "command/value_type.h"
 #include "resp/errors.h"
 
@@ -100,12 +101,9 @@ namespace {
 void ReplyContent(ReplyWriter& reply, const StreamEntry& entry) {
   ReplyStreamId(reply, entry.id());
   reply.Array(size_t{2} * entry.field_count());
-  const auto write = [&](const StreamElement& element) {
-    element.is_integer ? reply.BulkInteger(element.integer) : reply.Bulk(element.text);
-  };
-  entry.ForEachPair([&](const StreamElement& field, const StreamElement& value) {
-    write(field);
-    write(value);
+  entry.ForEachPair([&](const CompactElement& field, const CompactElement& value) {
+    ReplyElement(reply, field);
+    ReplyElement(reply, value);
   });
 }
 

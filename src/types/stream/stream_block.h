@@ -69,13 +69,13 @@ class StreamEntry {
   // Where the entry begins and ends.
   const char* begin() const { return begin_; }
   const char* end() const { return end_; }
-  // fn(StreamElement field, StreamElement value) for each pair in order.
+  // fn(CompactElement field, CompactElement value) for each pair in order.
   template <class Fn>
   void ForEachPair(Fn&& fn) const {
     const char* field_at = fields_;
     const char* at = content_;
     for (uint32_t i = 0; i < field_count_; ++i) {
-      const StreamElement field = ReadStreamElement(fields_ != nullptr ? field_at : at);
+      const CompactElement field = ReadStreamElement(fields_ != nullptr ? field_at : at);
       fn(field, ReadStreamElement(at));
     }
   }

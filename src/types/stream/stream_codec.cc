@@ -39,7 +39,7 @@ void WriteId(RdbWriter& writer, StreamId id) {
   writer.Length(id.seq);
 }
 
-void AddElement(ListpackBuilder& listpack, const StreamElement& element) {
+void AddElement(ListpackBuilder& listpack, const CompactElement& element) {
   element.is_integer ? listpack.AddNumber(element.integer) : listpack.Add(element.text);
 }
 
@@ -50,7 +50,7 @@ void AddEntry(ListpackBuilder& listpack, const StreamBlock& block, const StreamE
   listpack.AddNumber(static_cast<int64_t>(entry.id().ms - block.base.ms));
   listpack.AddNumber(static_cast<int64_t>(entry.id().seq - block.base.seq));
   if (!shared) listpack.AddNumber(fields);
-  entry.ForEachPair([&](const StreamElement& field, const StreamElement& value) {
+  entry.ForEachPair([&](const CompactElement& field, const CompactElement& value) {
     if (!shared) AddElement(listpack, field);
     AddElement(listpack, value);
   });

@@ -16,36 +16,13 @@
 
 #include <cstdint>
 #include <cstring>
-#include <optional>
 #include <string_view>
 
 #include "base/bytes.h"
 #include "base/text.h"
+#include "ds/compact_block.h"
 
 namespace torc {
-
-struct StreamElement {
-  bool is_integer = false;
-  int64_t integer = 0;
-  std::string_view text;  // unless it is an integer
-};
-
-// An element's text, an integer's digits included: it must outlive the view.
-class StreamElementText {
- public:
-  explicit StreamElementText(const StreamElement& element) : text_(element.text) {
-    if (!element.is_integer) return;
-    digits_.emplace(element.integer);
-    text_ = digits_->view();
-  }
-  StreamElementText(const StreamElementText&) = delete;
-  StreamElementText& operator=(const StreamElementText&) = delete;
-  std::string_view view() const { return text_; }
-
- private:
-  std::optional<DecimalText> digits_;
-  std::string_view text_;
-};
 
 inline constexpr size_t kStreamElementHeadBytesMax = 9;
 
@@ -54,9 +31,9 @@ inline constexpr size_t kStreamElementHeadBytesMax = 9;
 char* WriteStreamElement(char* to, std::string_view text, uint32_t* listpack_bytes);
 
 // Reads the element at `at`, which moves behind it.
-inline StreamElement ReadStreamElement(const char*& at) {
+inline CompactElement ReadStreamElement(const char*& at) {
   const auto head = static_cast<uint8_t>(*at++);
-  StreamElement element;
+  CompactElement element;
   uint32_t size_bytes = head;
   if (head >= 0x80) {
     if (head < 0xd0) {
@@ -87,7 +64,7 @@ inline StreamElement ReadStreamElement(const char*& at) {
 
 // Whether the element at `at`, which moves behind it, is this text.
 inline bool StreamElementIs(const char*& at, std::string_view text) {
-  const StreamElement element = ReadStreamElement(at);
+  const CompactElement element = ReadStreamElement(at);
   if (!element.is_integer) return element.text == text;
   const auto number = ParseInt64(text);
   return number && *number == element.integer;

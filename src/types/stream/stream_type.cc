@@ -58,9 +58,9 @@ uint64_t Digest(const Entry& entry, uint64_t seed) {
   const StreamValue& stream = StreamOf(entry);
   for (StreamWalk walk(stream, kStreamIdMin, kStreamIdMax); !walk.AtEnd(); walk.Next()) {
     seed = HashOf(walk.entry().id(), seed);
-    walk.entry().ForEachPair([&](const StreamElement& field, const StreamElement& value) {
-      seed = HashBytes(StreamElementText(field).view(), seed);
-      seed = HashBytes(StreamElementText(value).view(), seed);
+    walk.entry().ForEachPair([&](const CompactElement& field, const CompactElement& value) {
+      seed = HashBytes(CompactText(field).view(), seed);
+      seed = HashBytes(CompactText(value).view(), seed);
     });
   }
   seed = HashOf(stream.last_id, HashOf(stream.max_deleted_id, seed));

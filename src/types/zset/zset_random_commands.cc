@@ -46,9 +46,7 @@ RandomQuery ParseRandomQuery(ArgCursor& args) {
   RandomQuery query;
   query.count = args.Integer();
   if (args.ok() && query.count < -kInt64Max) {
-    args.Fail(
-        "ERR value is out of range, value must between -9223372036854775807 and "
-        "9223372036854775807");
+    args.Fail(errors::kRandomCountRange);
   }
   if (args.AtEnd() || !args.ok()) return query;
   query.with_scores = args.Take("WITHSCORES");
@@ -154,7 +152,7 @@ void Zscan(CommandContext& context, ArgCursor args) {
   if (!cursor) return context.reply.Error(errors::kInvalidCursor);
   const TypedKey zset = ReadTyped(context, key, ValueType::kSortedSet);
   if (zset.wrong_type) return;
-  if (zset.entry == nullptr) return ReplyEmptyScan(context.reply);
+  if (zset.entry == nullptr) return ReplyScan(context.reply, 0, {});
   const ScanOptions options = ParseScanOptions(args, ScanKind::kScoredMembers);
   if (!args.Done(context.reply)) return;
   std::vector<ScannedText> elements;

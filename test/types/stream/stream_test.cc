@@ -19,9 +19,9 @@ using Model = std::map<StreamId, Texts>;
 
 Texts TextsOf(const StreamEntry& entry) {
   Texts texts;
-  entry.ForEachPair([&](const StreamElement& field, const StreamElement& value) {
-    texts.emplace_back(StreamElementText(field).view());
-    texts.emplace_back(StreamElementText(value).view());
+  entry.ForEachPair([&](const CompactElement& field, const CompactElement& value) {
+    texts.emplace_back(CompactText(field).view());
+    texts.emplace_back(CompactText(value).view());
   });
   return texts;
 }
