@@ -260,7 +260,7 @@ struct CommandSpec {
   std::string_view name = {};    // lower case; of a subcommand: its own word only
   std::string_view parent = {};  // of a subcommand: the container's name
   Arity arity{1};
-  Group group = Group::kGeneric;
+  Group group = Group::kGeneric;  // a subcommand has its container's
   std::string_view since = {};
   std::string_view help_since = "5.0.0";  // of a container: since when it has HELP
   uint32_t flags = 0;

@@ -16,7 +16,6 @@ CommandSpec HelpSpec(const Command& container) {
   spec.name = "help";
   spec.parent = container.spec.name;
   spec.arity = Exactly(2);
-  spec.group = container.spec.group;
   spec.since = container.spec.help_since;
   spec.flags = kLoading | kStale;
   spec.acl = ~uint32_t{0};

@@ -210,6 +210,8 @@ void CommandRegistry::Add(CommandSpec spec, Handler handler, FlagsOfCall flags_o
                           ReadAhead read_ahead) {
   // Before the command is among those that are searched.
   TORC_CHECK(!spec.parent.empty() || Find(spec.name) == nullptr, "a command is registered once");
+  auto* const container = spec.parent.empty() ? nullptr : const_cast<Command*>(Find(spec.parent));
+  if (container != nullptr) spec.group = container->spec.group;
   // As in Redis, a container is in no data type's category.
   if (handler != nullptr) spec.acl |= kGroupRows[static_cast<size_t>(spec.group)].category;
   Command& command = commands_.emplace_back();
@@ -234,7 +236,6 @@ void CommandRegistry::Add(CommandSpec spec, Handler handler, FlagsOfCall flags_o
     AddToIndex(command);
     return;
   }
-  auto* container = const_cast<Command*>(Find(spec.parent));
   TORC_CHECK(container != nullptr, "a container is registered before its subcommands");
   TORC_CHECK(FindSub(*container, spec.name) == nullptr, "a subcommand is registered once");
   command.full_name = std::string(spec.parent) + "|" + std::string(spec.name);

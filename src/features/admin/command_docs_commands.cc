@@ -115,7 +115,6 @@ void CommandDocs(CommandContext& context, ArgCursor args) {
 constexpr CommandSpec kCommandDocs = {.name = "docs",
                                       .parent = "command",
                                       .arity = AtLeast(2),
-                                      .group = Group::kServer,
                                       .since = "7.0.0",
                                       .flags = kLoading | kStale,
                                       .acl = kAclConnection,

@@ -155,7 +155,6 @@ constexpr CommandSpec kModuleList = {
     .name = "list",
     .parent = "module",
     .arity = Exactly(2),
-    .group = Group::kServer,
     .since = "4.0.0",
     .flags = kAdmin | kNoScript,
     .complexity = "O(N) with N the number of modules",

@@ -38,7 +38,6 @@ constexpr CommandSpec kClientUnblock = {
     .name = "unblock",
     .parent = "client",
     .arity = AtLeast(3),
-    .group = Group::kConnection,
     .since = "5.0.0",
     .flags = kAdmin | kNoScript | kLoading | kStale,
     .acl = kAclConnection,

@@ -57,7 +57,6 @@ constexpr CommandSpec kClientKill = {
     .name = "kill",
     .parent = "client",
     .arity = AtLeast(3),
-    .group = Group::kConnection,
     .since = "2.4.0",
     .flags = kAdmin | kNoScript | kLoading | kStale,
     .acl = kAclConnection,

@@ -74,7 +74,6 @@ constexpr CommandSpec kDelmatch = {
 constexpr CommandSpec kPoolFlush = {.name = "flush",
                                     .parent = "pool",
                                     .arity = Exactly(3),
-                                    .group = Group::kServer,
                                     .since = "8.0.0",
                                     .flags = kDelmatch.flags,
                                     .acl = kDelmatch.acl,

@@ -21,7 +21,6 @@ constexpr CommandSpec PoolSub(std::string_view name, Arity arity, uint32_t flags
   return {.name = name,
           .parent = "pool",
           .arity = arity,
-          .group = Group::kServer,
           .since = "8.0.0",
           .flags = flags | kAdmin | kNoScript,
           .syntax = syntax,
