@@ -138,6 +138,12 @@ class EffectFeed {
     for (EffectSink* sink : sinks_) sink->OnEffect(effect);
     for (EffectFeed* guest : guests_) guest->TellFollowers(effect);
   }
+  // An effect that is a unit by itself, unless one is open.
+  void EmitUnit(const Effect& effect) {
+    BeginUnit();
+    Emit(effect);
+    EndUnit();
+  }
 
   // --- Several shards: while a shard works on borrowed ones, all effects go through its feed, and
   // those that follow the keys of the others are told from there.

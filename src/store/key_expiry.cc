@@ -42,10 +42,8 @@ void KeyExpiry::EmitExpired(DbIndex db, std::string_view key) {
   if (!keyspace_->feed_->active()) return;
   const std::array<std::string_view, 2> args = {"DEL", key};
   const KeyEvent event{EventClass::kExpired, "expired", key, db};
-  keyspace_->feed_->BeginUnit();
-  keyspace_->feed_->Emit(
+  keyspace_->feed_->EmitUnit(
       {.db = db, .args = args, .events = {&event, 1}, .cause = Cause::kExpiry, .client = {}});
-  keyspace_->feed_->EndUnit();
 }
 
 size_t KeyExpiry::ExpireParts(DbIndex db, PartitionId partition, Entry* entry, UnixMs now,
@@ -67,13 +65,11 @@ size_t KeyExpiry::ExpireParts(DbIndex db, PartitionId partition, Entry* entry, U
       KeyEvent{told.event_class, told.event, entry->key(), db, named},
       KeyEvent{EventClass::kGeneric, "del", entry->key(), db}};
   const size_t event_count = type.length(*entry) == 0 ? 2 : 1;
-  keyspace_->feed_->BeginUnit();
-  keyspace_->feed_->Emit({.db = db,
-                          .args = args,
-                          .events = std::span(events).first(event_count),
-                          .cause = Cause::kExpiry,
-                          .client = {}});
-  keyspace_->feed_->EndUnit();
+  keyspace_->feed_->EmitUnit({.db = db,
+                              .args = args,
+                              .events = std::span(events).first(event_count),
+                              .cause = Cause::kExpiry,
+                              .client = {}});
   return count;
 }
 

@@ -158,10 +158,8 @@ void KeySampler::EmitEvicted(DbIndex db, std::string_view key) {
   if (!keyspace_->feed_->active()) return;
   const std::array<std::string_view, 2> args = {"DEL", key};
   const KeyEvent event{EventClass::kEvicted, "evicted", key, db};
-  keyspace_->feed_->BeginUnit();
-  keyspace_->feed_->Emit(
+  keyspace_->feed_->EmitUnit(
       {.db = db, .args = args, .events = {&event, 1}, .cause = Cause::kEviction, .client = {}});
-  keyspace_->feed_->EndUnit();
 }
 
 void KeySampler::Evict(const SampledKey& key, uint64_t hash) {

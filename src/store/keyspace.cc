@@ -34,9 +34,8 @@ EntryTable::Slot SlotNow(const PartitionTable& table, const KeyRef& key, const F
 void EmitNew(EffectFeed* feed, DbIndex db, std::string_view key) {
   if (feed->new_keys() != nullptr) return feed->new_keys()->OnNewKey(db, key);
   const KeyEvent event{EventClass::kNew, "new", key, db};
-  feed->BeginUnit();
-  feed->Emit({.db = db, .args = {}, .events = {&event, 1}, .cause = Cause::kCommand, .client = {}});
-  feed->EndUnit();
+  feed->EmitUnit(
+      {.db = db, .args = {}, .events = {&event, 1}, .cause = Cause::kCommand, .client = {}});
 }
 
 }  // namespace

@@ -20,13 +20,11 @@ void TellReplicas(const CommandContext& context) {
   const ReplicationControl* const replication = context.services.process->replication;
   if (replication == nullptr || !replication->streams()) return;
   EffectFeed& feed = *context.services.feed;
-  feed.BeginUnit();
-  feed.Emit({.db = context.session.db,
-             .args = context.argv,
-             .events = {},
-             .client = context.session.id,
-             .is_message = true});
-  feed.EndUnit();
+  feed.EmitUnit({.db = context.session.db,
+                 .args = context.argv,
+                 .events = {},
+                 .client = context.session.id,
+                 .is_message = true});
 }
 
 void PublishTo(CommandContext& context, ArgCursor args, ChannelKind kind) {

@@ -153,10 +153,8 @@ void ShardRoles::FlushForOther(PartitionId partition, Term term, UnitNumber numb
       keyspace.partitions().Flush(flushed, partition);
     }
     const std::array<std::string_view, 1> args = {db ? "FLUSHDB" : "FLUSHALL"};
-    services.feed->BeginUnit();
-    services.feed->Emit(
+    services.feed->EmitUnit(
         {.db = db.value_or(DbIndex()), .args = args, .events = {}, .only = partition});
-    services.feed->EndUnit();
     services.process->tracking->InvalidateIf(
         [&](std::string_view key) { return keyspace.Ref(key).partition == partition; });
     services.dispatcher->ServeGone();

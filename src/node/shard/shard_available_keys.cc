@@ -137,9 +137,7 @@ void ShardAvailable::Emit(KeyEvents events, ClientId client) {
   record.events = std::move(events);
   std::vector<std::string_view> parts;
   const std::vector<KeyEvent> told = record.ToldEvents(&parts);
-  feed.BeginUnit();
-  feed.Emit({.db = told[0].db, .args = {}, .events = told, .client = client});
-  feed.EndUnit();
+  feed.EmitUnit({.db = told[0].db, .args = {}, .events = told, .client = client});
 }
 
 void ShardAvailable::TellEvents(AvailableValues& values) {

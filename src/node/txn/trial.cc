@@ -31,13 +31,11 @@ void EmitKept(EffectFeed* feed, const KeptEffect& effect, PartitionId partition)
     events.push_back({event.event_class, event.name, event.key, event.db,
                       parts.emplace_back(ViewsOf(event.parts))});
   }
-  feed->BeginUnit();
-  feed->Emit({.db = effect.db,
-              .args = args,
-              .events = events,
-              .client = ClientId(effect.client),
-              .only = partition});
-  feed->EndUnit();
+  feed->EmitUnit({.db = effect.db,
+                  .args = args,
+                  .events = events,
+                  .client = ClientId(effect.client),
+                  .only = partition});
 }
 
 Trial::Trial(Parts parts)

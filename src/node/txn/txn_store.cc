@@ -66,9 +66,7 @@ void TxnStore::Put(PartitionId partition, std::string_view name, std::string_vie
                                                value};
   replayer_.Apply(kSystemDb, set);
   state_->shard().eviction().EndCommand();
-  feed->BeginUnit();
-  feed->Emit({.db = kSystemDb, .args = set, .events = {}});
-  feed->EndUnit();
+  feed->EmitUnit({.db = kSystemDb, .args = set, .events = {}});
 }
 
 void TxnStore::Erase(PartitionId partition, const Words& names) {
