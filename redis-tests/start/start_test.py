@@ -140,6 +140,10 @@ class CrashReports(StartTest):
     """What the log holds of the command that was running: in its middle others were refused as BUSY."""
 
     def report(self, *args):
+        # On one core the signal tends to come while the server still sends that BUSY.
+        cores = os.sched_getaffinity(0)
+        self.addCleanup(os.sched_setaffinity, 0, cores)
+        os.sched_setaffinity(0, {min(cores)})
         link = self.start("--busy-reply-threshold", "1", *args)
         link.send("EVAL", "while true do end", 0, "a secret")
         other = Link(link.socket.getpeername()[1])

@@ -32,6 +32,7 @@ void ShardLoop::Yield() {
   long_command_shards_ = borrower_.in_turn() ? borrower_.shards() : ShardSet();
   Outbox::Suspended suspended = shard_->outbox().Suspend();
   const ExecutingCommand executing = NoteExecuting({});
+  if (serves_busy()) NoteExecuting(executing);  // a slow script is still all that works on the data
   long_command_.Pause();
   NoteExecuting(executing);
   shard_->outbox().Resume(std::move(suspended));
