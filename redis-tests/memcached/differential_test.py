@@ -4,8 +4,8 @@
 differential_test.py --server PATH [--seed 1] [--batches 300] [--cluster]
 
 CAS values are compared by when each was first seen: in a cluster key by key, since two nodes may give two keys the same one.
-TTLs are compared to the nearest 1000 seconds. Counters are keys of their own and are never read, since memcached pads one that has
-become shorter. ma has no T, which memcached loses when the number becomes longer.
+TTLs are compared to the nearest 1000 seconds. Counters are keys of their own and are never read, since memcached pads one that
+has become shorter. ma has no T, which memcached loses when the number becomes longer.
 """
 import argparse
 import collections

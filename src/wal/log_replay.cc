@@ -40,7 +40,7 @@ Status LogReplay::TakeBatch() {
       return Status::Corruption(Format(
           "The cluster's log has a record at position %llu that this server cannot read: it was "
           "written by another version, or by one with an error",
-          static_cast<unsigned long long>(reader_->payload_position() + offset)));
+          static_cast<unsigned long long>(reader_->payload_position()) + offset));
     }
   }
   return Status::Ok();

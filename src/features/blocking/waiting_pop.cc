@@ -32,7 +32,8 @@ std::optional<int64_t> WaitDeadlineNs(CommandContext& context, std::string_view 
   if (ms == 0) return 0;
   const int64_t now_ns = context.services.process->clock->MonoNs();
   // What would end in some hundred years does not end.
-  if (ms >= static_cast<double>((kMax - now_ns) / kNsPerMs)) return 0;
+  const int64_t endless_ms = (kMax - now_ns) / kNsPerMs;
+  if (ms >= static_cast<double>(endless_ms)) return 0;
   return now_ns + static_cast<int64_t>(ms) * kNsPerMs;
 }
 
