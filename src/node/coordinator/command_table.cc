@@ -6,7 +6,7 @@
 #include "node/coordinator/blocking_call.h"
 #include "node/coordinator/search_plans.h"
 #include "resp/errors.h"
-#include "types/search/search_rounds.h"
+#include "types/search/query_commands.h"
 
 namespace torc::cluster {
 namespace {
@@ -62,7 +62,7 @@ CommandTable::CommandTable(const CommandRegistry& commands) : rows_(commands.siz
 CommandTable::Row CommandTable::Of(const Command& command, Argv argv) const {
   Row row = rows_[command.index];
   if (command.has_one_key) return row;
-  if (RunsInRounds(command, argv)) return {Way::kDatabase, PlanSearch};
+  if (ReadsWholeIndex(command, argv)) return {Way::kDatabase, PlanSearch};
   if (row.way == Way::kKeys && ReadsByPattern(command, argv)) row.way = Way::kPlanned;
   if (command.Has(kBlocking) && row.way == Way::kPlanned && !BlockingCallOf(command, argv)) {
     row.way = Way::kKeys;

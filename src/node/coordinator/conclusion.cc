@@ -6,9 +6,8 @@
 #include "command/acl/access.h"
 #include "command/acl/audit_log.h"
 #include "command/dispatch/routing.h"
-#include "command/index_control.h"
 #include "features/keys/migration.h"
-#include "types/search/search_rounds.h"
+#include "types/search/indexes.h"
 
 namespace torc::cluster {
 namespace {
@@ -124,12 +123,15 @@ void NoteCallOfScript(const Services& services, const Session& client, const Cal
 }
 
 void DropIndexesOfItem(const Services& services, TxnProgram* program, size_t item) {
+  Indexes& indexes = Indexes::Of(services);
   const auto [first, end] = program->CallsOf(item);
   for (size_t i = first; i < end; ++i) {
     const Call& call = program->calls()[i];
-    if (call.drop == Call::Drop::kNamed) DropIndexByName(services, call.db, call.args[1]);
-    if (call.drop == Call::Drop::kOfDatabase) services.process->indexes->Flush(services, call.db);
-    if (call.drop == Call::Drop::kAll) services.process->indexes->Flush(services, std::nullopt);
+    const auto* const named =
+        call.drop == Call::Drop::kNamed ? indexes.Find(call.db, call.args[1]) : nullptr;
+    if (named != nullptr) indexes.Drop(services, *named->spec);
+    if (call.drop == Call::Drop::kOfDatabase) indexes.Flush(services, call.db);
+    if (call.drop == Call::Drop::kAll) indexes.Flush(services, std::nullopt);
   }
 }
 

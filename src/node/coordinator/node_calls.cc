@@ -9,7 +9,7 @@
 #include "command/index_control.h"
 #include "command/observers/process_totals.h"
 #include "node/coordinator/plan.h"
-#include "node/txn/search_answers.h"
+#include "node/search/search_answers.h"
 #include "node/wire/txn_times.h"
 
 namespace torc::cluster {

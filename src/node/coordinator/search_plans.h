@@ -4,7 +4,7 @@
 
 namespace torc::cluster {
 
-// For the commands of RunsInRounds (types/search/search_rounds.h).
+// For the commands of ReadsWholeIndex (types/search/query_commands.h).
 void PlanSearch(Stage& stage);
 // FT.DEL. A participant tries commands where there is no index, so the client's node looks that up.
 void PlanDeleteDocument(Stage& stage);

@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "command/cluster/available_keys.h"
 #include "command/tier/unread_keys.h"
-#include "node/txn/search_answers.h"
+#include "node/search/search_answers.h"
 #include "resp/errors.h"
 #include "resp/resp_text.h"
 #include "store/tier/keyspace_tier.h"

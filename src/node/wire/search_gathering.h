@@ -1,6 +1,6 @@
 #pragma once
 
-// SearchGathering: the answers to one round of a query (types/search/search_rounds.h), as they come
+// SearchGathering: the answers to one round of a query, as they come
 // from the nodes in pieces. Each partition is to be covered by exactly one answer.
 
 #include <cstdint>
@@ -8,11 +8,19 @@
 #include <vector>
 
 #include "ds/partition_set.h"
-#include "types/search/search_rounds.h"
 
 namespace torc::cluster {
 
-// A piece as it travels (types/search/FORMAT.md).
+struct AnswerPiece {
+  enum class Kind : char { kNone = '-', kBusy = '~', kMore = '>', kLast = '+' };
+  Kind kind = Kind::kNone;  // kNone: this node has no such index, or none of the partitions
+  PartitionSet partitions{};
+  uint64_t run = 0;     // the same for all pieces of an answer
+  uint32_t number = 0;  // of those before it
+  std::string bytes{};
+};
+
+// A piece as it travels (node/FORMAT.md).
 std::string EncodeAnswerPiece(AnswerPiece piece, size_t partition_count);
 
 class SearchGathering {

@@ -1,27 +1,14 @@
-// FT.CURSOR. In a cluster the client's node checks the call, and asks the others if the cursor is not
-// its own (node/coordinator/search_plans.cc).
+// FT.CURSOR: the rest of an aggregation's rows.
 
 #include <optional>
 #include <string>
 
-#include "base/bytes.h"
 #include "types/search/index_info.h"
 #include "types/search/query_commands.h"
 #include "types/search/search_commands.h"
-#include "types/search/search_rounds.h"
 
 namespace torc {
-namespace {
 
-struct CursorRequest {
-  bool reads = false;  // else it deletes
-  int protocol = 2;
-  std::string owner{};
-  uint64_t id = 0;
-  uint64_t count = 0;
-};
-
-// Nothing, having replied an error, if the call is wrong or not allowed.
 std::optional<CursorRequest> ParseCursorCall(const SearchClient& client, ReplyWriter& reply) {
   ArgCursor args(client.argv, 2);
   CursorRequest request{client.command->spec.name == "read", client.session->protocol};
@@ -40,28 +27,6 @@ std::optional<CursorRequest> ParseCursorCall(const SearchClient& client, ReplyWr
   return request;
 }
 
-std::string EncodeCursorRequest(const CursorRequest& request) {
-  std::string bytes;
-  ByteWriter writer(&bytes);
-  writer.U8(request.reads ? 1 : 0);
-  writer.U8(static_cast<uint8_t>(request.protocol));
-  writer.Blob(request.owner);
-  writer.Varint(request.id);
-  writer.Varint(request.count);
-  return bytes;
-}
-
-std::optional<CursorRequest> DecodeCursorRequest(std::string_view bytes) {
-  ByteReader reader(bytes);
-  CursorRequest request;
-  request.reads = reader.U8() == 1;
-  request.protocol = reader.U8() == 3 ? 3 : 2;
-  request.owner = reader.Blob(bytes.size());
-  request.id = reader.Varint();
-  request.count = reader.Varint();
-  return reader.done() ? std::optional(request) : std::nullopt;
-}
-
 bool HasCursor(const Services& services, const CursorRequest& request) {
   Indexes& indexes = Indexes::Of(services);
   return indexes.cursor_count() > 0 && indexes.cursors().Has(request.owner, request.id);
@@ -74,12 +39,7 @@ void ServeCursor(const Services& services, const CursorRequest& request, ReplyWr
                services.process->clock->MonoNs() / kNsPerMs, reply);
 }
 
-std::string ReplyOfCursor(const Services& services, const CursorRequest& request) {
-  Buffer bytes;
-  ReplyWriter reply(&bytes, request.protocol);
-  ServeCursor(services, request, reply);
-  return std::string(bytes.view());
-}
+namespace {
 
 // In a cluster it runs only inside a transaction or a script, which cannot ask other nodes for a cursor.
 void UseCursor(CommandContext& context, ArgCursor /*args*/) {
@@ -93,24 +53,6 @@ void UseCursor(CommandContext& context, ArgCursor /*args*/) {
 }
 
 }  // namespace
-
-SearchRound FirstCursorRound(const SearchClient& client) {
-  Buffer bytes;
-  ReplyWriter reply(&bytes, client.session->protocol);
-  const std::optional<CursorRequest> request = ParseCursorCall(client, reply);
-  if (!request) return {.reply = std::string(bytes.view())};
-  if (!HasCursor(*client.services, *request)) return {.request = EncodeCursorRequest(*request)};
-  return {.reply = ReplyOfCursor(*client.services, *request)};
-}
-
-std::string AnswerCursorRequest(const Services& services, std::string_view request) {
-  const std::optional<CursorRequest> asked = DecodeCursorRequest(request);
-  return asked && HasCursor(services, *asked) ? ReplyOfCursor(services, *asked) : "";
-}
-
-std::string UnansweredCursorRequest(const Services& services, std::string_view request) {
-  return ReplyOfCursor(services, DecodeCursorRequest(request).value_or(CursorRequest()));
-}
 
 void RegisterCursorCommands(CommandRegistry& registry) {
   registry.Add(With(Fanout::kCursor, SearchSpec("ft.cursor", AtLeast(2), 0, "",

@@ -9,8 +9,8 @@
 #include "command/pool/pool_writes.h"
 #include "command/value_type.h"
 #include "types/search/indexes.h"
+#include "types/search/query_commands.h"
 #include "types/search/search_commands.h"
-#include "types/search/search_rounds.h"
 #include "types/search/text/analyzer.h"
 #include "types/search/text/synonyms.h"
 

@@ -1,5 +1,5 @@
-// The commands that read an index. In a cluster those that need its documents run as rounds
-// (search_rounds.h), and reach these handlers only inside a transaction.
+// The commands that read an index. In a cluster those that need its documents reach these
+// handlers only inside a transaction.
 
 #include "types/search/query_commands.h"
 
@@ -7,9 +7,7 @@
 #include <utility>
 
 #include "types/search/index_info.h"
-#include "types/search/round_answers.h"
 #include "types/search/search_commands.h"
-#include "types/search/search_rounds.h"
 
 namespace torc {
 namespace {
@@ -26,7 +24,7 @@ std::shared_ptr<const IndexSpec> SpecToQuery(CommandContext& context) {
     context.reply.Error(record.status().message());
     return nullptr;
   }
-  if (context.services.cluster == nullptr || !RunsInRounds(context.command, context.argv))
+  if (context.services.cluster == nullptr || !ReadsWholeIndex(context.command, context.argv))
     return (*record)->spec;
   context.reply.Error(kSearchInsideTransaction);
   return nullptr;
@@ -59,21 +57,23 @@ void FindAndReply(QueryJob& job, std::string_view name, const QueryReplyTo& clie
   status.ok() ? ReplyToQuery(call, client, total, first_stats, job) : reply.Error(status.message());
 }
 
-// What is no selection of documents is one round, which this process answers.
+void ListTags(QueryJob& job, int protocol) {
+  ReplyWriter reply(&job.output(), protocol);
+  const StatusOr<FieldIndex> field = TagFieldOf(job.spec(), job.argv()[2]);
+  if (!field.ok()) return reply.Error(field.status().message());
+  TagSet tags;
+  ForEachTag(job, [&](std::string tag) {
+    tags.insert(std::move(tag));
+    job.Step(kUnitsOfListedTag);
+  });
+  job.CloseViews();
+  ReplyTags(std::move(tags), job, reply);
+}
+
 QueryJob::Body BodyOf(const SearchClient& client) {
-  const std::string_view name = client.command->spec.name;
-  QueryReplyTo to = QueryReplyTo::Of(*client.services, *client.session);
-  if (name != "ft.tagvals")
-    return [name, to = std::move(to)](QueryJob& job) { FindAndReply(job, name, to); };
-  return [first = FirstSearchRound(client), to = std::move(to)](QueryJob& job) {
-    const std::optional<RoundRequest> request = DecodeRoundRequest(first.request);
-    if (!request) return job.output().Append(first.reply);
-    std::vector<std::string> pieces;
-    AnswerRound(job, *request, [&](const SearchAnswer& part, bool /*is_last*/) {
-      pieces.push_back(EncodeSearchAnswer(part));
-    });
-    job.CloseViews();
-    ConcludeRound(job, to, *request, std::move(pieces));
+  return [name = client.command->spec.name,
+          to = QueryReplyTo::Of(*client.services, *client.session)](QueryJob& job) {
+    name == "ft.tagvals" ? ListTags(job, to.protocol) : FindAndReply(job, name, to);
   };
 }
 
@@ -239,6 +239,34 @@ void ReplyToQuery(SearchCall& call, const QueryReplyTo& client, uint64_t total,
               .stats = &stats,
               .clock = client.clock,
               .began_ns = job.scope.began_ns});
+}
+
+void ForEachTag(QueryJob& job, const std::function<void(std::string tag)>& visit) {
+  constexpr uint64_t kUnitsOfTag = 10;
+  const StatusOr<FieldIndex> field = TagFieldOf(job.spec(), job.argv()[2]);
+  if (!field.ok()) return;
+  const std::string prefix = TagKey(*field, "");
+  const QueryNode nothing;
+  for (const IndexView& view : job.views()) {
+    const Matcher matcher(&view, nothing, &job);
+    const TermDictionary& terms = view.index().terms();
+    terms.ForEachWithPrefix(prefix, [&](TermId id) {
+      bool is_used = false;
+      terms.ForEachDocument(id, [&](DocumentId one) {
+        is_used = matcher.IsVisible(one);
+        job.Step(kUnitsOfTag);
+        return !is_used;
+      });
+      if (is_used && !job.is_stopped()) visit(terms[id].key.substr(prefix.size()));
+      return !job.is_stopped();
+    });
+  }
+}
+
+void ReplyTags(TagSet tags, Pace& pace, ReplyWriter& reply) {
+  reply.Set(tags.size());
+  for (; !tags.empty(); tags.erase(tags.begin()), pace.Step(kUnitsOfListedTag))
+    reply.Bulk(*tags.begin());
 }
 
 bool Indexes::MustWait(const Session& session, const Command& command, Argv argv) {

@@ -18,7 +18,7 @@ namespace torc {
 class QueryJobs {
  public:
   struct Key {
-    enum class Kind : uint8_t { kClient, kPart, kConclusion };
+    enum class Kind : uint8_t { kClient, kPart, kMerge };
     Kind kind = Kind::kClient;
     uint64_t id = 0;     // a client's, or a round's
     uint64_t which = 0;  // of the client's commands; or a partition, counted from 1

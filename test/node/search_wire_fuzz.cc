@@ -1,10 +1,10 @@
 // What nodes send one another about a query: whatever is read can be written and read again.
 
 #include "base/check.h"
-#include "types/search/search_wire.h"
+#include "node/wire/search_wire.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
-  using namespace torc;
+  using namespace torc::cluster;
   const std::string_view bytes(reinterpret_cast<const char*>(data), size_bytes);
   if (const auto request = DecodeRoundRequest(bytes)) {
     const std::string again = EncodeRoundRequest(*request);
@@ -13,6 +13,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
   if (const auto answer = DecodeSearchAnswer(bytes)) {
     const std::string again = EncodeSearchAnswer(*answer);
     TORC_CHECK(EncodeSearchAnswer(DecodeSearchAnswer(again).value()) == again, "an answer stays");
+  }
+  if (const auto cursor = DecodeCursorRequest(bytes)) {
+    const std::string again = EncodeCursorRequest(*cursor);
+    TORC_CHECK(EncodeCursorRequest(DecodeCursorRequest(again).value()) == again, "a call stays");
   }
   return 0;
 }

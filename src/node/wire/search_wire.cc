@@ -1,4 +1,4 @@
-#include "types/search/search_wire.h"
+#include "node/wire/search_wire.h"
 
 #include <cmath>
 #include <concepts>
@@ -6,7 +6,7 @@
 
 #include "base/bytes.h"
 
-namespace torc {
+namespace torc::cluster {
 namespace {
 
 // The fields of each structure in their order, for both directions.
@@ -141,4 +141,26 @@ std::optional<SearchAnswer> DecodeSearchAnswer(std::string_view bytes) {
   return SearchValueOf<SearchAnswer>(bytes);
 }
 
-}  // namespace torc
+std::string EncodeCursorRequest(const CursorRequest& request) {
+  std::string bytes;
+  ByteWriter writer(&bytes);
+  writer.U8(request.reads ? 1 : 0);
+  writer.U8(static_cast<uint8_t>(request.protocol));
+  writer.Blob(request.owner);
+  writer.Varint(request.id);
+  writer.Varint(request.count);
+  return bytes;
+}
+
+std::optional<CursorRequest> DecodeCursorRequest(std::string_view bytes) {
+  ByteReader reader(bytes);
+  CursorRequest request;
+  request.reads = reader.U8() == 1;
+  request.protocol = reader.U8() == 3 ? 3 : 2;
+  request.owner = reader.Blob(bytes.size());
+  request.id = reader.Varint();
+  request.count = reader.Varint();
+  return reader.done() ? std::optional(request) : std::nullopt;
+}
+
+}  // namespace torc::cluster

@@ -1,19 +1,19 @@
 #pragma once
 
-// The requests and answers of search_rounds.h as bytes (FORMAT.md).
+// What nodes ask one another about an index, and what they answer (node/FORMAT.md).
 
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "types/search/index/selection_run.h"
 #include "types/search/index_info.h"
+#include "types/search/query_commands.h"
 
-namespace torc {
+namespace torc::cluster {
 
 struct RoundRequest {
-  enum class Kind : uint8_t { kStats, kHits, kTags, kFigures, kKeys };
+  using Kind = IndexNeed;
   Kind kind = Kind::kHits;
   std::string command{};  // its own name
   std::string index{};    // never an alias
@@ -42,8 +42,10 @@ struct SearchAnswer {
 
 std::string EncodeRoundRequest(const RoundRequest& request);
 std::string EncodeSearchAnswer(const SearchAnswer& answer);
+std::string EncodeCursorRequest(const CursorRequest& request);
 // Nothing if the bytes are not exactly one.
 std::optional<RoundRequest> DecodeRoundRequest(std::string_view bytes);
 std::optional<SearchAnswer> DecodeSearchAnswer(std::string_view bytes);
+std::optional<CursorRequest> DecodeCursorRequest(std::string_view bytes);
 
-}  // namespace torc
+}  // namespace torc::cluster

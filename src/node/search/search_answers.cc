@@ -1,39 +1,41 @@
-#include "types/search/round_answers.h"
+#include "node/search/search_answers.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "base/bytes.h"
 #include "base/hash.h"
-#include "types/search/search_rounds.h"
+#include "node/wire/call_keys.h"
 
-namespace torc {
+namespace torc::cluster {
 namespace {
 
 // So much is encoded, sent and decoded well within a slice.
 constexpr size_t kAnswerPartBytes = size_t{96} << 10;
 
-// Gathers an answer, and gives it away whenever it has grown to a part.
+// Gathers an answer, and hands it over as the job's output whenever it has grown to a part.
 class AnswerParts {
  public:
-  using Give = std::function<void(const SearchAnswer& part, bool is_last)>;
-  explicit AnswerParts(const Give* give) : give_(give) {}
+  explicit AnswerParts(QueryJob* job) : job_(job) {}
 
   SearchAnswer& part() { return part_; }
   SelectionAnswer& selection(size_t place) {
     part_.selections.resize(std::max(part_.selections.size(), place + 1));
     return part_.selections[place];
   }
+  void AddText(std::string text) {
+    NoteAdded(sizeof(std::string) + part_.texts.emplace_back(std::move(text)).size());
+  }
   void NoteAdded(size_t size_bytes) {
     size_bytes_ += size_bytes;
     if (size_bytes_ < kAnswerPartBytes) return;
     size_bytes_ = 0;
-    (*give_)(std::exchange(part_, {}), false);
+    EndPart();
+    job_->HandOverOutput();
   }
-  void End() { (*give_)(part_, true); }
+  void EndPart() { job_->output().Append(EncodeSearchAnswer(std::exchange(part_, {}))); }
 
  private:
-  const Give* give_;
+  QueryJob* job_;
   SearchAnswer part_;
   size_t size_bytes_ = 0;
 };
@@ -45,38 +47,11 @@ size_t BytesOfHit(const Hit& hit) {
   return bytes;
 }
 
-void AnswerWithTags(QueryJob& job, AnswerParts& parts) {
-  constexpr uint64_t kUnitsOfTag = 10;
-  const std::optional<FieldIndex> field = TagFieldOf(job.spec(), job.argv()[2]);
-  if (!field) return;
-  const std::string prefix = TagKey(*field, "");
-  const QueryNode nothing;
-  for (const IndexView& view : job.views()) {
-    const Matcher matcher(&view, nothing, &job);
-    const TermDictionary& terms = view.index().terms();
-    terms.ForEachWithPrefix(prefix, [&](TermId id) {
-      bool is_used = false;
-      terms.ForEachDocument(id, [&](DocumentId one) {
-        is_used = matcher.IsVisible(one);
-        job.Step(kUnitsOfTag);
-        return !is_used;
-      });
-      if (is_used && !job.is_stopped()) {
-        parts.part().texts.push_back(terms[id].key.substr(prefix.size()));
-        parts.NoteAdded(sizeof(std::string) + terms[id].key.size());
-      }
-      return !job.is_stopped();
-    });
-  }
-}
-
 void AnswerWithKeys(QueryJob& job, AnswerParts& parts) {
   for (const IndexView& view : job.views()) {
     const std::deque<Document>& documents = view.index().documents();
     for (DocumentId id = 0; id < documents.size() && !job.is_stopped(); ++id, job.Step(2)) {
-      if (!view.Has(id)) continue;
-      parts.part().texts.push_back(documents[id].key);
-      parts.NoteAdded(sizeof(std::string) + documents[id].key.size());
+      if (view.Has(id)) parts.AddText(documents[id].key);
     }
   }
 }
@@ -99,6 +74,18 @@ void AnswerWithHits(QueryJob& job, const RoundRequest& request, AnswerParts& par
       return true;
     });
   }
+}
+
+void AnswerRound(QueryJob& job, const RoundRequest& request) {
+  AnswerParts parts(&job);
+  if (request.kind == RoundRequest::Kind::kTags) {
+    ForEachTag(job, [&](std::string tag) { parts.AddText(std::move(tag)); });
+  } else if (request.kind == RoundRequest::Kind::kKeys) {
+    AnswerWithKeys(job, parts);
+  } else {
+    AnswerWithHits(job, request, parts);
+  }
+  parts.EndPart();
 }
 
 // Whether the node has led the job's partitions all the time, and they are still asked for.
@@ -125,18 +112,54 @@ AnswerPiece NextPieceOf(QueryJobs& jobs, const QueryJobs::Key& key, int64_t slic
   return piece;
 }
 
+AnswerPiece AnswerForPartitions(const ShardState& state, const Step& step, AskedPartitions asked) {
+  if (step.args.size() < 4) return {};
+  const std::vector<std::string_view> words = ViewsOf(step.args);
+  return AnswerSearchRound(state.services(), step.db, std::span(words).subspan(2), words[1],
+                           std::move(asked));
+}
+
+// Adds those of the `wanted` partitions that the shard serves.
+void AddServedPartitions(ShardState& shard, const PartitionSet& wanted, AskedPartitions* asked) {
+  const PartitionSet led = shard.groups.led() & wanted;
+  for (const PartitionId partition : led)
+    asked->terms[partition.value()] = shard.groups.TermOf(partition).value();
+  asked->readable.AddAll(led);
+  if (shard.groups.paused().empty() && shard.locks.empty()) return;
+  LockSet whole;
+  whole.AddWhole(LockMode::kShared);
+  for (const PartitionId partition : led) {
+    const bool is_paused = shard.groups.paused().Has(partition);
+    if (is_paused) asked->terms[partition.value()] = 0;
+    if (is_paused || (shard.locks.Has(partition) && shard.locks.BlockedSince(partition, whole)))
+      asked->readable.Remove(partition);
+  }
+}
+
 }  // namespace
 
-void AnswerRound(QueryJob& job, const RoundRequest& request, const AnswerParts::Give& give) {
-  AnswerParts parts(&give);
-  if (request.kind == RoundRequest::Kind::kTags) {
-    AnswerWithTags(job, parts);
-  } else if (request.kind == RoundRequest::Kind::kKeys) {
-    AnswerWithKeys(job, parts);
-  } else {
-    AnswerWithHits(job, request, parts);
+std::string AnswerSearchOfNode(ShardState* state, const Step& step) {
+  if (step.args.size() < 2) return {};  // malformed
+  if (step.args.size() == 2) {
+    const std::optional<CursorRequest> cursor = DecodeCursorRequest(step.args[1]);
+    const bool is_here = cursor && HasCursor(state->services(), *cursor);
+    return is_here ? ReplyOfCursor(state->services(), *cursor) : "";
   }
-  parts.End();
+  const size_t count = state->groups.size();
+  const PartitionSet wanted = PartitionSet::FromBytes(step.args[0], count);
+  AskedPartitions asked{std::vector<uint64_t>(count)};
+  for (ShardState* shard : state->shards()) AddServedPartitions(*shard, wanted, &asked);
+  AnswerPiece piece = AnswerForPartitions(*state, step, std::move(asked));
+  if (piece.kind == AnswerPiece::Kind::kLast) state->replies.TouchAfterRead(piece.partitions);
+  return EncodeAnswerPiece(std::move(piece), count);
+}
+
+std::string AnswerSearchOfPartition(const ShardState& state, PartitionId partition,
+                                    const Step& step) {
+  AskedPartitions asked{.terms = std::vector<uint64_t>(state.groups.size()), .only = partition};
+  asked.terms[partition.value()] = state.GroupOf(partition).term.value();
+  asked.readable.Add(partition);
+  return EncodeAnswerPiece(AnswerForPartitions(state, step, std::move(asked)), state.groups.size());
 }
 
 AnswerPiece AnswerSearchRound(const Services& services, DbIndex db, Argv argv,
@@ -169,13 +192,16 @@ AnswerPiece AnswerSearchRound(const Services& services, DbIndex db, Argv argv,
       jobs.added_count());
   (*job)->scope = ScopeOfRequest(services, db, *round);
   (*job)->terms = std::move(asked.terms);
-  jobs.Add(key, std::move(*job), [round = *std::move(round)](QueryJob& running) {
-    AnswerRound(running, round, [&](const SearchAnswer& part, bool is_last) {
-      running.output().Append(EncodeSearchAnswer(part));
-      if (!is_last) running.HandOverOutput();
-    });
-  });
+  jobs.Add(key, std::move(*job),
+           [round = *std::move(round)](QueryJob& running) { AnswerRound(running, round); });
   return NextPieceOf(jobs, key, slice_us);
+}
+
+std::string ReplyOfCursor(const Services& services, const CursorRequest& request) {
+  Buffer bytes;
+  ReplyWriter reply(&bytes, request.protocol);
+  ServeCursor(services, request, reply);
+  return std::string(bytes.view());
 }
 
 std::shared_ptr<const IndexSpec> SpecOfRequest(const Services& services, DbIndex db,
@@ -194,10 +220,4 @@ CallScope ScopeOfRequest(const Services& services, DbIndex db, const RoundReques
           .began_ns = static_cast<int64_t>(request.began_ns)};
 }
 
-std::optional<FieldIndex> TagFieldOf(const IndexSpec& spec, std::string_view name) {
-  const std::optional<FieldIndex> field = spec.definition.Find(name);
-  return field && spec.definition.fields[*field].kind == IndexField::Kind::kTag ? field
-                                                                                : std::nullopt;
-}
-
-}  // namespace torc
+}  // namespace torc::cluster
