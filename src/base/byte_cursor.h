@@ -27,10 +27,7 @@ class ByteCursor {
     StoreLe(at_, value);
     at_ += sizeof(value);
   }
-  void Varint(uint64_t value) {
-    for (; value >= 0x80; value >>= 7) U8(static_cast<uint8_t>(value | 0x80));
-    U8(static_cast<uint8_t>(value));
-  }
+  void Varint(uint64_t value) { at_ = WriteVarint(at_, value); }
   void Blob(std::string_view bytes) {
     Varint(bytes.size());
     Bytes(bytes);

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <cstring>
 #include <functional>
+#include <utility>
 
 #include "base/share_count.h"
 
@@ -28,6 +29,11 @@ void Free(void* p);
 // allocator need not look its size up, which is a cache miss.
 void* Reallocate(void* p, size_t size_bytes, size_t new_size_bytes);
 void Free(void* p, size_t size_bytes);
+// Makes an object in a block from Allocate.
+template <typename T, typename... Args>
+T* NewAllocated(Args&&... args) {
+  return new (Allocate(sizeof(T))) T(std::forward<Args>(args)...);
+}
 // Destroys an object that was made in a block from Allocate, and frees the block. It may be null.
 template <typename T>
 void DeleteAllocated(T* object) {

@@ -151,27 +151,22 @@ void RecordTrie::AddCount(Path& path, int32_t change) {
   size_ += static_cast<uint64_t>(int64_t{change});
 }
 
-RecordTrie::Record RecordTrie::Find(const CompactNeedle& key) const {
+[[gnu::always_inline]] inline RecordTrie::Link RecordTrie::LeafOf(const CompactNeedle& key) const {
   Link link = root_;
-  if (IsBranch(link)) {
-    const uint64_t hash = key.Hash(seed_);
-    for (int depth = 0; IsBranch(link); ++depth) {
-      link = AsBranch(link)->links[IndexAt(hash, depth)];
-    }
-  }
+  if (!IsBranch(link)) return link;
+  const uint64_t hash = key.Hash(seed_);
+  for (int depth = 0; IsBranch(link); ++depth) link = AsBranch(link)->links[IndexAt(hash, depth)];
+  return link;
+}
+
+RecordTrie::Record RecordTrie::Find(const CompactNeedle& key) const {
+  const Link link = LeafOf(key);
   const RecordView leaf = Leaf(link);
   return {leaf, link == 0 ? 0 : leaf.Find(key)};
 }
 
 void RecordTrie::Prefetch(const CompactNeedle& key) const {
-  Link link = root_;
-  if (IsBranch(link)) {
-    const uint64_t hash = key.Hash(seed_);
-    for (int depth = 0; IsBranch(link); ++depth) {
-      link = AsBranch(link)->links[IndexAt(hash, depth)];
-    }
-  }
-  if (link != 0) CompactBlock::PrefetchBlock(BlockOf(link));
+  if (const Link link = LeafOf(key)) CompactBlock::PrefetchBlock(BlockOf(link));
 }
 
 RecordTrie::Record RecordTrie::At(uint64_t position) const {

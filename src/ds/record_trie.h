@@ -166,6 +166,7 @@ class RecordTrie {
 
   static Branch* OwnBranch(Link* link);
   Link* OwnFirstPiece();
+  Link LeafOf(const CompactNeedle& key) const;  // 0 if there is none
   Path PathTo(uint64_t hash);
   Path PathToPosition(uint64_t* position);
   void Own(Path& path);

@@ -29,6 +29,8 @@ inline constexpr std::string_view kSyntax = "ERR syntax error";
 inline constexpr std::string_view kNotInteger = "ERR value is not an integer or out of range";
 inline constexpr std::string_view kNotFloat = "ERR value is not a valid float";
 inline constexpr std::string_view kNotPositive = "ERR value is out of range, must be positive";
+inline constexpr std::string_view kCountBelowOne = "ERR count should be greater than 0";
+inline constexpr std::string_view kKeyCountBelowOne = "ERR numkeys should be greater than 0";
 inline constexpr std::string_view kValueOutOfRange = "ERR value is out of range";
 inline constexpr std::string_view kRandomCountRange =
     "ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807";

@@ -6,13 +6,6 @@
 #include "base/memory.h"
 
 namespace torc {
-namespace {
-
-RecordTrie* NewTrie(RecordTrie trie) {
-  return new (Allocate(sizeof(RecordTrie))) RecordTrie(std::move(trie));
-}
-
-}  // namespace
 
 HashView::Field HashView::At(uint64_t position) const {
   if (is_trie()) return trie().At(position);
@@ -20,7 +13,7 @@ HashView::Field HashView::At(uint64_t position) const {
 }
 
 HashValue HashView::Clone() const {
-  if (is_trie()) return HashValue::Adopt(encoding_, NewTrie(trie().Clone()));
+  if (is_trie()) return HashValue::Adopt(encoding_, NewAllocated<RecordTrie>(trie().Clone()));
   CompactBlock::RetainBlock(box_);
   return HashValue::Adopt(encoding_, box_);
 }
@@ -43,7 +36,7 @@ HashValue HashValue::Adopt(HashEncoding encoding, void* box) {
 }
 
 HashValue::HashValue(HashEncoding encoding, const ValueLimits& limits) : encoding_(encoding) {
-  if (encoding == HashEncoding::kHashtable) box_ = NewTrie(RecordTrie(limits.hash_seed));
+  if (encoding == HashEncoding::kHashtable) box_ = NewAllocated<RecordTrie>(limits.hash_seed);
 }
 
 HashValue::~HashValue() {

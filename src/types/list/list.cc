@@ -219,7 +219,7 @@ void List::MakeRoomFor(size_t added_bytes, uint64_t added_count) {
   ListBlock* const first = block();
   if (!limit_.Exceeded(first->listpack_bytes() + added_bytes, first->count + added_count)) return;
   entry_->set_encoding(static_cast<uint8_t>(ListEncoding::kQuicklist));
-  entry_->set_value_box(new (Allocate(sizeof(LargeList))) LargeList);
+  entry_->set_value_box(NewAllocated<LargeList>());
   if (first->count == 0) return UnrefBlock(first);
   ListTree::Cursor at = tree().End();
   AddBlock(at, first);

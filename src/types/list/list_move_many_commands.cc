@@ -22,7 +22,6 @@ struct ManyMove {
 
 ManyMove TakeManyMove(ArgCursor& args) {
   constexpr int64_t kCountMax = std::numeric_limits<int64_t>::max();
-  constexpr std::string_view kBadCount = "ERR count should be greater than 0";
   ManyMove move;
   move.from_end = TakeListEnd(args);
   move.to_end = TakeListEnd(args);
@@ -33,7 +32,7 @@ ManyMove TakeManyMove(ArgCursor& args) {
     args.FailSyntax();
   }
   if (!args.ok()) return move;
-  move.count = static_cast<uint64_t>(args.IntegerIn(1, kCountMax, kBadCount));
+  move.count = static_cast<uint64_t>(args.IntegerIn(1, kCountMax, errors::kCountBelowOne));
   if (args.Take("BULK")) {
     move.keeps_order = true;
   } else if (!args.Take("OBO")) {

@@ -35,8 +35,8 @@ void CopyValue(const Entry& from, Entry* to) {
     return to->set_value_box(block);
   }
   LargeList* const large = LargeOf(from);
-  to->set_value_box(new (Allocate(sizeof(LargeList)))
-                        LargeList{large->tree.Clone(), large->block_count, large->block_bytes});
+  to->set_value_box(NewAllocated<LargeList>(
+      LargeList{large->tree.Clone(), large->block_count, large->block_bytes}));
 }
 
 // `place` is the index of an element.

@@ -7,13 +7,6 @@
 #include "base/memory.h"
 
 namespace torc {
-namespace {
-
-RecordTrie* NewTrie(RecordTrie trie) {
-  return new (Allocate(sizeof(RecordTrie))) RecordTrie(std::move(trie));
-}
-
-}  // namespace
 
 uint64_t SetView::size() const {
   if (encoding_ == SetEncoding::kHashtable) return trie().size();
@@ -85,7 +78,7 @@ SetValue SetValue::Adopt(SetEncoding encoding, void* box) {
 }
 
 SetValue::SetValue(SetEncoding encoding, const ValueLimits& limits) : encoding_(encoding) {
-  if (encoding == SetEncoding::kHashtable) box_ = NewTrie(RecordTrie(limits.hash_seed));
+  if (encoding == SetEncoding::kHashtable) box_ = NewAllocated<RecordTrie>(limits.hash_seed);
 }
 
 SetValue::SetValue(const CompactNeedle& first, size_t size_hint, const ValueLimits& limits) {
@@ -131,7 +124,7 @@ SetValue SetView::Clone() const {
     case SetEncoding::kHashtable:
       break;
   }
-  return SetValue::Adopt(encoding_, NewTrie(trie().Clone()));
+  return SetValue::Adopt(encoding_, NewAllocated<RecordTrie>(trie().Clone()));
 }
 
 bool SetValue::Add(const CompactNeedle& member, const ValueLimits& limits) {

@@ -219,8 +219,8 @@ constexpr CommandSpec kSdiffstore =
 
 // The keys behind a count of them, or nothing and a latched error.
 Argv TakeCountedKeys(ArgCursor& args) {
-  const int64_t count = args.IntegerIn(1, std::numeric_limits<int64_t>::max(),
-                                       "ERR numkeys should be greater than 0");
+  const int64_t count =
+      args.IntegerIn(1, std::numeric_limits<int64_t>::max(), errors::kKeyCountBelowOne);
   if (!args.ok()) return {};
   if (static_cast<uint64_t>(count) > args.remaining()) {
     args.Fail("ERR Number of keys can't be greater than number of args");

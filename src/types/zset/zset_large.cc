@@ -215,7 +215,7 @@ size_t LargeZset::outside_bytes() const {
 }
 
 LargeZset* NewLargeZset(uint64_t hash_seed) {
-  return new (Allocate(sizeof(LargeZset))) LargeZset(hash_seed);
+  return NewAllocated<LargeZset>(hash_seed);
 }
 
 }  // namespace torc

@@ -27,7 +27,7 @@ void CopyValue(const Entry& from, Entry* to) {
     CompactBlock::RetainBlock(from.value_box());
     return to->set_value_box(from.value_box());
   }
-  to->set_value_box(new (Allocate(sizeof(LargeZset))) LargeZset(zset.large().Clone()));
+  to->set_value_box(NewAllocated<LargeZset>(zset.large().Clone()));
 }
 
 void PrefetchSmall(const Entry& entry, std::string_view /*member*/) {
