@@ -164,6 +164,13 @@ class CommandContext {
   // The deterministic form to replay instead of the command as it was sent; may be called several
   // times. A command whose own text is deterministic needs none.
   void Replay(ReplayForm form) { ReplayIn(session.db, std::move(form)); }
+  // The same with `words` behind the head; nothing if there are none.
+  void Replay(std::initializer_list<std::string_view> head, Argv words) {
+    if (!recording() || words.empty()) return;
+    ReplayForm form(head.begin(), head.end());
+    form.insert(form.end(), words.begin(), words.end());
+    Replay(std::move(form));
+  }
   void ReplayIn(DbIndex db, ReplayForm form) {
     changes_->replays_given = true;
     if (recording()) changes_->replays.emplace_back(db, std::move(form));

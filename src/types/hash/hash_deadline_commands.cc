@@ -94,7 +94,7 @@ void SetDeadlines(CommandContext& context, const WritableHash& hash, const Deadl
   if (!deleted.empty()) context.ChangedParts(EventClass::kHash, "hdel", key, deleted);
   edit.NotifyIfRemoved();
   ReplayDeadline(context, key, order.deadline_ms, changed);
-  ReplayDelete(context, key, deleted);
+  context.Replay({"HDEL", key}, deleted);
 }
 
 void TakeConditionAndFields(ArgCursor& args, DeadlineOrder* order) {

@@ -36,21 +36,12 @@ void FailUnknownArgument(ArgCursor& args) {
   args.Fail("ERR unknown argument: " + std::string(errors::ShownText(args.Next())));
 }
 
-void ReplayDelete(CommandContext& context, std::string_view key,
-                  const std::vector<std::string_view>& fields) {
-  if (!context.recording() || fields.empty()) return;
-  ReplayForm form = {"HDEL", std::string(key)};
-  form.insert(form.end(), fields.begin(), fields.end());
-  context.Replay(std::move(form));
-}
-
 void ReplayDeadline(CommandContext& context, std::string_view key, int64_t deadline_ms,
                     const std::vector<std::string_view>& fields) {
-  if (!context.recording() || fields.empty()) return;
-  ReplayForm form = {"HPEXPIREAT", std::string(key), std::to_string(deadline_ms), "FIELDS",
-                     std::to_string(fields.size())};
-  form.insert(form.end(), fields.begin(), fields.end());
-  context.Replay(std::move(form));
+  if (!context.recording()) return;
+  context.Replay(
+      {"HPEXPIREAT", key, std::to_string(deadline_ms), "FIELDS", std::to_string(fields.size())},
+      fields);
 }
 
 }  // namespace torc

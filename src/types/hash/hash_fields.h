@@ -24,10 +24,7 @@ void TakeFieldList(ArgCursor& args, size_t words_per_field, std::string_view bad
 void FailUnknownArgument(ArgCursor& args);
 inline constexpr std::string_view kMissingFields = "ERR missing FIELDS argument";
 
-// Fields that a command treated alike, to be replayed as one command: "HDEL key" and the fields, or
-// "HPEXPIREAT key deadline FIELDS count" and the fields.
-void ReplayDelete(CommandContext& context, std::string_view key,
-                  const std::vector<std::string_view>& fields);
+// For the fields that a command gave one deadline: "HPEXPIREAT key deadline FIELDS count" and the fields.
 void ReplayDeadline(CommandContext& context, std::string_view key, int64_t deadline_ms,
                     const std::vector<std::string_view>& fields);
 

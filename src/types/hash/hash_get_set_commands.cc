@@ -102,7 +102,7 @@ void ReplyAndDelete(CommandContext& context, const WritableHash& hash, Argv fiel
   if (deleted.empty()) return;
   context.ChangedParts(EventClass::kHash, "hdel", hash.key.text, deleted);
   edit.NotifyIfRemoved();
-  ReplayDelete(context, hash.key.text, deleted);
+  context.Replay({"HDEL", hash.key.text}, deleted);
 }
 
 // --- HGETEX
@@ -130,11 +130,7 @@ void PersistFields(CommandContext& context, const WritableHash& hash, Argv names
   edit.Finish();
   if (changed.empty()) return;
   context.ChangedParts(EventClass::kHash, "hpersist", hash.key.text, changed);
-  if (!context.recording()) return;
-  ReplayForm form = {"HPERSIST", std::string(hash.key.text), "FIELDS",
-                     std::to_string(changed.size())};
-  form.insert(form.end(), changed.begin(), changed.end());
-  context.Replay(std::move(form));
+  context.Replay({"HPERSIST", hash.key.text, "FIELDS", std::to_string(changed.size())}, changed);
 }
 
 void SetDeadline(CommandContext& context, const WritableHash& hash, int64_t deadline_ms,
@@ -223,7 +219,7 @@ void DeleteInstead(CommandContext& context, const WritableHash& hash, Argv pairs
   context.ChangedParts(EventClass::kHash, "hdel", key, names);
   edit.NotifyIfRemoved();
   if (!hash.found) context.Notify(context.session.db, EventClass::kGeneric, "del", key);
-  ReplayDelete(context, key, names);
+  context.Replay({"HDEL", key}, names);
 }
 
 void SetAll(CommandContext& context, const WritableHash& hash, const DeadlineOptions& options,

@@ -51,9 +51,7 @@ constexpr CommandSpec kHimportPrepare = {.name = "prepare",
 void ReplayImport(CommandContext& context, std::string_view key, bool replaced, Argv pairs) {
   if (!context.recording()) return;
   if (replaced) context.Replay({"DEL", std::string(key)});
-  ReplayForm form = {"HSET", std::string(key)};
-  form.insert(form.end(), pairs.begin(), pairs.end());
-  context.Replay(std::move(form));
+  context.Replay({"HSET", key}, pairs);
 }
 
 void HimportSet(CommandContext& context, ArgCursor args) {

@@ -19,18 +19,11 @@
 namespace torc {
 namespace {
 
-void ReplayMembers(CommandContext& context, ReplayForm form, Argv members) {
-  if (!context.recording() || members.empty()) return;
-  form.insert(form.end(), members.begin(), members.end());
-  context.Replay(std::move(form));
-}
-
 void ReportDeadlines(CommandContext& context, std::string_view key, int64_t deadline_ms,
                      Argv members) {
   if (members.empty()) return;
   context.Changed(EventClass::kSet, "sexpire", key, members.size());
-  ReplayMembers(context, {"FIELDPEXPIREAT", std::string(key), std::to_string(deadline_ms)},
-                members);
+  context.Replay({"FIELDPEXPIREAT", key, std::to_string(deadline_ms)}, members);
 }
 
 // Tells the keyspace when the set is due next. Its entry may move.
@@ -65,7 +58,7 @@ void Saddex(CommandContext& context, ArgCursor args) {
   set.found ? value.StoreIn(set.found.entry) : PutSet(context, key, set.found, std::move(value));
   NoteLeastDeadline(context, key);
   if (!added.empty()) context.Changed(EventClass::kSet, "sadd", key.text, added.size());
-  ReplayMembers(context, {"SADD", std::string(key.text)}, added);
+  context.Replay({"SADD", key.text}, added);
   ReportDeadlines(context, key.text, deadline_ms, keeps_ttls ? Argv(added) : members);
   context.reply.Integer(std::ssize(added));
 }
@@ -105,7 +98,7 @@ void SetMemberDeadlines(CommandContext& context, const WritableSet& set, int64_t
   if (deletes) {
     context.Changed(EventClass::kSet, "srem", set.key.text, changed.size());
     RemoveIfEmpty(context, set);
-    return ReplayMembers(context, {"SREM", std::string(set.key.text)}, changed);
+    return context.Replay({"SREM", set.key.text}, changed);
   }
   NoteLeastDeadline(context, set.key);
   ReportDeadlines(context, set.key.text, deadline_ms, changed);
