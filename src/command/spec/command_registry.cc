@@ -211,7 +211,10 @@ void CommandRegistry::Add(CommandSpec spec, Handler handler, FlagsOfCall flags_o
   // Before the command is among those that are searched.
   TORC_CHECK(!spec.parent.empty() || Find(spec.name) == nullptr, "a command is registered once");
   auto* const container = spec.parent.empty() ? nullptr : const_cast<Command*>(Find(spec.parent));
-  if (container != nullptr) spec.group = container->spec.group;
+  if (container != nullptr) {
+    const Group named = std::exchange(spec.group, container->spec.group);
+    TORC_CHECK(named == Group::kGeneric || named == spec.group, "a subcommand has no other group");
+  }
   // As in Redis, a container is in no data type's category.
   if (handler != nullptr) spec.acl |= kGroupRows[static_cast<size_t>(spec.group)].category;
   Command& command = commands_.emplace_back();

@@ -22,7 +22,6 @@ constexpr CommandSpec AclSpec(std::string_view name, Arity arity, uint32_t flags
   spec.name = name;
   spec.parent = "acl";
   spec.arity = arity;
-  spec.group = Group::kServer;
   spec.since = "6.0.0";
   spec.flags = flags | kNoScript | kLoading | kStale;
   spec.syntax = syntax;

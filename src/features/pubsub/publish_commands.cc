@@ -87,7 +87,6 @@ constexpr CommandSpec PubsubSub(std::string_view name, Arity arity, std::string_
   spec.name = name;
   spec.parent = "pubsub";
   spec.arity = arity;
-  spec.group = Group::kPubsub;
   spec.since = since;
   spec.flags = kPubsub | kLoading | kStale;
   spec.syntax = syntax;

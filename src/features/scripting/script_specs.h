@@ -37,7 +37,6 @@ constexpr CommandSpec ScriptingSubSpec(std::string_view parent, std::string_view
   return {.name = name,
           .parent = parent,
           .arity = arity,
-          .group = Group::kScripting,
           .since = since,
           .flags = kNoScript | flags,
           .acl = kAclScripting};

@@ -19,7 +19,6 @@ constexpr CommandSpec ClientSub(std::string_view name, Arity arity, std::string_
   spec.name = name;
   spec.parent = "client";
   spec.arity = arity;
-  spec.group = Group::kConnection;
   spec.since = since;
   spec.flags = kNoScript | kLoading | kStale;
   spec.acl = kAclConnection;
