@@ -88,6 +88,10 @@ void SetCrashReportDescriptor(int descriptor) {
   g_descriptor.store(descriptor);
 }
 
+ExecutingCommand NowExecuting() {
+  return t_executing;
+}
+
 ExecutingCommand NoteExecuting(ExecutingCommand command) {
   return std::exchange(t_executing, command);
 }

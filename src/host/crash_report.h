@@ -21,5 +21,6 @@ struct ExecutingCommand {
   size_t count = 0;
 };
 ExecutingCommand NoteExecuting(ExecutingCommand command);
+ExecutingCommand NowExecuting();
 
 }  // namespace torc

@@ -31,8 +31,9 @@ void ShardLoop::Yield() {
   if (groups_ != nullptr) is_first ? held_.HoldForGroups(batch_.current()) : groups_->run().Drop();
   long_command_shards_ = borrower_.in_turn() ? borrower_.shards() : ShardSet();
   Outbox::Suspended suspended = shard_->outbox().Suspend();
-  const ExecutingCommand executing = NoteExecuting({});
-  if (serves_busy()) NoteExecuting(executing);  // a slow script is still all that works on the data
+  // For a crash report: a slow script is still all that works on the data.
+  const ExecutingCommand executing =
+      NoteExecuting(serves_busy() ? NowExecuting() : ExecutingCommand());
   long_command_.Pause();
   NoteExecuting(executing);
   shard_->outbox().Resume(std::move(suspended));
