@@ -4,6 +4,7 @@
 #include <unordered_set>
 
 #include "command/blocking.h"
+#include "store/pool/fill_leases.h"
 
 namespace torc {
 
@@ -40,6 +41,19 @@ std::vector<KeyEvent> ChangeRecord::ToldEvents(std::vector<std::string_view>* pa
   if (Touches(touch)) clock->Touch(entry);
   owner.pools().workload().NoteHit(db, key, *entry);
   return entry;
+}
+
+void CommandContext::Delete(const KeyRef& key, Keyspace::Found found) {
+  Owner(key).Remove(session.db, key, found);
+  NoteDeleted(key);
+  Changed(EventClass::kGeneric, "del", key.text);
+  if (recording()) Replay({"DEL", std::string(key.text)});
+}
+
+void CommandContext::NoteDeleted(const KeyRef& key) const {
+  KeyspacePools& pools = Owner(key).pools();
+  pools.workload().NoteDeleted(session.db, key);
+  if (FillLeases* const leases = pools.fills()) leases->NoteDeleted(session.db, key);
 }
 
 [[gnu::noinline, gnu::flatten]] void CommandContext::CountMiss(Keyspace& owner, const KeyRef& key) {

@@ -122,6 +122,10 @@ class CommandContext {
   // The same without Keyspace::BeforeWrite, so without an undo image of the whole key: for commands
   // that change it only through functions which call that themselves, or leave a patch.
   Keyspace::Found WritePart(const KeyRef& key);
+  // Deletes a key that exists as DEL would, whatever it holds, and has it replayed as DEL.
+  void Delete(const KeyRef& key, Keyspace::Found found);
+  // The client has deleted the key, or would have if it existed. Call it after looking the key up.
+  void NoteDeleted(const KeyRef& key) const;
 
   // --- What changed
   // The command changed something; `count` is what Redis adds to its dirty counter.

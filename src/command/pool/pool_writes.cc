@@ -50,17 +50,4 @@ int64_t DeadlineInPool(CommandContext& context, const KeyRef& key, int64_t expir
                            : leases->DeadlineOfFill(context.session.db, key, rule, expiry_ms);
 }
 
-void NoteDeletedInPool(CommandContext& context, const KeyRef& key) {
-  context.Owner(key).pools().workload().NoteDeleted(context.session.db, key);
-  if (FillLeases* const leases = context.Owner(key).pools().fills())
-    leases->NoteDeleted(context.session.db, key);
-}
-
-void RemoveKey(CommandContext& context, const KeyRef& key, Keyspace::Found found) {
-  context.Owner(key).Remove(context.session.db, key, found);
-  NoteDeletedInPool(context, key);
-  context.Changed(EventClass::kGeneric, "del", key.text);
-  if (context.recording()) context.Replay({"DEL", std::string(key.text)});
-}
-
 }  // namespace torc

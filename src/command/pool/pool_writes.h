@@ -1,5 +1,5 @@
 #pragma once
-// What pools mean for writes: whether there is room, how long a string lives, and what a deletion ends.
+// What pools mean for writes: whether there is room, and how long a string lives.
 
 #include <cstdint>
 #include <string>
@@ -22,10 +22,5 @@ inline bool PoolsSetDeadlines(const CommandContext& context) {
 // The deadline of a string that is set as a whole, given the one that the client wants. Not for NX:
 // locks and counters are made that way.
 int64_t DeadlineInPool(CommandContext& context, const KeyRef& key, int64_t expiry_ms);
-
-// A client has deleted the key, or would have if it existed. Call it after looking the key up.
-void NoteDeletedInPool(CommandContext& context, const KeyRef& key);
-// Deletes a key that exists as DEL would, whatever it holds, and has it replayed as DEL.
-void RemoveKey(CommandContext& context, const KeyRef& key, Keyspace::Found found);
 
 }  // namespace torc

@@ -3,7 +3,6 @@
 #include <string>
 
 #include "command/context.h"
-#include "command/pool/pool_writes.h"
 #include "command/tier/readiness.h"
 #include "command/tier/unread_keys.h"
 #include "features/keys/key_commands.h"
@@ -20,7 +19,7 @@ void Del(CommandContext& context, ArgCursor args) {
   for (const std::string_view text : args.Rest()) {
     const KeyRef key = context.Key(text);
     const bool existed = RemoveKey(context, key);
-    NoteDeletedInPool(context, key);
+    context.NoteDeleted(key);
     if (!existed) continue;
     context.Changed(EventClass::kGeneric, "del", text);
     ++removed;

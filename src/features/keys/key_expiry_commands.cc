@@ -6,7 +6,6 @@
 
 #include "command/context.h"
 #include "command/expiry_args.h"
-#include "command/pool/pool_writes.h"
 #include "command/tier/unread_keys.h"
 #include "features/keys/key_commands.h"
 #include "resp/errors.h"
@@ -75,7 +74,7 @@ void ExpireKey(CommandContext& context, ArgCursor args, ExpiryUnit unit) {
     return context.reply.Integer(0);
   }
   if (*deadline_ms <= context.now.value()) {
-    RemoveKey(context, key, found);
+    context.Delete(key, found);
   } else {
     context.Owner(key).SetExpiry(context.session.db, key, found, *deadline_ms);
     context.Changed(EventClass::kGeneric, "expire", key.text);

@@ -66,7 +66,7 @@ class ItemAccess {
   void SetHeader(const ItemHeader& new_header);
   // Deletes the key if the deadline has passed.
   void SetDeadline(int64_t expiry_ms);
-  void Remove() { RemoveKey(context_, key_, found_); }
+  void Remove() { context_.Delete(key_, found_); }
 
   // Replies as much of the item as the flags ask for.
   void Reply(const ItemVersion& item, const ItemUse& use = {}) const;

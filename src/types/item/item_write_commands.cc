@@ -5,7 +5,7 @@
 
 #include "base/cluster_version.h"
 #include "base/text.h"
-#include "command/pool/pool_writes.h"
+#include "command/context.h"
 #include "command/value_type.h"
 #include "memcached/item_reply.h"
 #include "resp/errors.h"
@@ -109,7 +109,7 @@ void McDel(CommandContext& context, ArgCursor /*args*/) {
   ItemAccess access(context);
   if (!BeginWrite(context, access)) return;
   const memcached::MetaFlags& flags = access.flags();
-  if (!access.is_taken()) NoteDeletedInPool(context, access.key());
+  if (!access.is_taken()) context.NoteDeleted(access.key());
   const bool keeps_key = flags.Has('I') || flags.Has('x');
   if (keeps_key ? access.string() == nullptr : !access.is_taken()) return context.reply.Null();
   if (flags.Has('C') && access.CasDiffers()) {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "command/cluster/cluster_interface.h"
-#include "command/pool/pool_writes.h"
+#include "command/context.h"
 #include "command/value_type.h"
 #include "types/search/indexes.h"
 #include "types/search/query_commands.h"
@@ -100,7 +100,7 @@ void DeleteDocument(CommandContext& context, ArgCursor args) {
   if (record == nullptr) return;
   const Keyspace::Found found = context.Find(key);
   const bool is_covered = found && record->spec->Covers(*found.entry);
-  if (is_covered) RemoveKey(context, key, found);
+  if (is_covered) context.Delete(key, found);
   context.reply.Integer(is_covered ? 1 : 0);
 }
 
@@ -144,7 +144,7 @@ bool DeleteDocuments(CommandContext& context, const IndexSpec& spec) {
   for (const std::string& text : keys) {
     const KeyRef key = context.Key(text);
     const Keyspace::Found found = context.Find(key);
-    if (found) RemoveKey(context, key, found);
+    if (found) context.Delete(key, found);
   }
   return true;
 }

@@ -14,7 +14,6 @@
 
 #include "command/context.h"
 #include "command/expiry_args.h"
-#include "command/pool/pool_writes.h"
 #include "resp/errors.h"
 #include "types/string/string.h"
 #include "types/string/string_commands.h"
@@ -219,7 +218,7 @@ void Increase(CommandContext& context, const KeyRef& key, const IncrexArgs& give
   const bool had_expiry = old_expiry_ms != Entry::kNoExpiry;
   const bool sets_expiry = deadline_ms && !(given.if_no_expiry && had_expiry);
   if (sets_expiry && *deadline_ms <= context.now.value()) {
-    if (entry != nullptr) RemoveKey(context, key, string.place.found);
+    if (entry != nullptr) context.Delete(key, string.place.found);
     return;
   }
   int64_t expiry_ms = given.persist ? Entry::kNoExpiry : old_expiry_ms;

@@ -2,7 +2,6 @@
 // has changed it.
 
 #include "command/context.h"
-#include "command/pool/pool_writes.h"
 #include "resp/errors.h"
 #include "types/string/string.h"
 #include "types/string/string_commands.h"
@@ -15,7 +14,7 @@ void DeleteIf(CommandContext& context, const KeyRef& key, const StringCondition&
   const WritableString string = WriteString(context, key);
   if (string.wrong_type) return;
   const bool deleted = string.entry() != nullptr && condition.Holds(string.entry());
-  if (deleted) RemoveKey(context, key, string.place.found);
+  if (deleted) context.Delete(key, string.place.found);
   context.reply.Integer(deleted ? 1 : 0);
 }
 
@@ -41,7 +40,7 @@ void Delex(CommandContext& context, ArgCursor args) {
   const KeyRef key = context.Key(args.Key());
   if (args.AtEnd()) {
     const Keyspace::Found found = context.Write(key);
-    if (found) RemoveKey(context, key, found);
+    if (found) context.Delete(key, found);
     return context.reply.Integer(found ? 1 : 0);
   }
   if (args.remaining() != 2) {

@@ -296,8 +296,8 @@ void Getdel(CommandContext& context, ArgCursor args) {
   const StringKey old = ReadString(context, key);
   if (old.wrong_type) return;
   ReplyString(context.reply, old.entry);
-  if (old.entry == nullptr) return NoteDeletedInPool(context, key);
-  RemoveKey(context, key, context.Find(key));
+  if (old.entry == nullptr) return context.NoteDeleted(key);
+  context.Delete(key, context.Find(key));
 }
 
 constexpr CommandSpec kGetdel = {
@@ -327,7 +327,7 @@ void ApplyGetex(CommandContext& context, const KeyRef& key, const GetexChange& c
     context.Changed(EventClass::kGeneric, "persist", key.text);
     if (context.recording()) context.Replay({"PERSIST", std::string(key.text)});
   } else if (change.expiry_ms <= context.now.value()) {
-    RemoveKey(context, key, found);
+    context.Delete(key, found);
   } else {
     owner.SetExpiry(context.session.db, key, found, change.expiry_ms);
     context.Changed(EventClass::kGeneric, "expire", key.text);

@@ -80,6 +80,20 @@ TEST_CASE("a fill expires a little early, and no other value does") {
   CHECK(engine.Run("PTTL unread") == "9000");
 }
 
+TEST_CASE("a fill lives for one lease if the key was deleted meanwhile, also through an index") {
+  for (const std::string command : {"DEL k", "FT.DEL i k", "FT.DROPINDEX i DD", "FT.DROPINDEX i"}) {
+    CAPTURE(command);
+    EngineHarness engine;
+    engine.Run("POOL SET default fill-wait 1000");
+    REQUIRE(engine.Run("FT.CREATE i SCHEMA t TEXT") == "OK");
+    engine.Run("GET k");
+    engine.Run("HSET k t word");
+    engine.Run(command);
+    engine.Run("SET k v PX 9000");
+    CHECK(engine.Run("PTTL k") == (command == "FT.DROPINDEX i" ? "8950" : "1000"));
+  }
+}
+
 std::string RandomPoolCall(Rng& rng) {
   const auto key = [&] {
     return std::array{"a", "ab", "abc", "b", ""}[rng.Below(5)] + std::to_string(rng.Below(700));
