@@ -28,6 +28,7 @@ COUNTERS = [b"n", b"m"]
 NUMBERS = [0, 1, 9, 100, 2**32, 2**63, 2**64 - 1]
 META = (b"mg", b"ms", b"md", b"ma")
 OPAQUE_BYTES = 20
+BACK_MAX = 5
 NOW = int(time.time())
 EXPTIMES = [0, 0, 0, 5000, 30 * 86400, 30 * 86400 + 1, NOW + 100_000]
 MISTAKES = [b"", b"nonsense", b"get", b"GET a", b"touch %s 0" % (b"k" * 251), b"set a 0 0", b"set a x 0 1", b"set a 0 0 -1",
@@ -51,8 +52,11 @@ class Side:
         return self.seen[key[:OPAQUE_BYTES] if self.by_key else b""]
 
     def cas(self, key, back):
-        """One of the last, or one that was never given out."""
+        """One of the last, or one that was never given out. By key, the farthest back is an older value of another key."""
         seen = self.seen_with(key)
+        if self.by_key and back == BACK_MAX:
+            others = (next(reversed(other)) for other in self.seen.values() if other is not seen)
+            return next((cas for cas in others if 0 < cas < next(reversed(seen)) and cas not in seen), 2**62)
         return list(seen)[-back] if back < len(seen) else 2**62
 
     def number_of(self, key, cas):
@@ -130,7 +134,7 @@ def meta_request(rng):
 
 
 def text_request(rng):
-    line, back = rng.choice([classic_request, meta_request])(rng), rng.choice([1, 1, 2, 5])
+    line, back = rng.choice([classic_request, meta_request])(rng), rng.choice([1, 1, 2, BACK_MAX])
     return lambda side: side.line(line, back)
 
 
