@@ -64,7 +64,7 @@ void AnswerWithHits(QueryJob& job, const RoundRequest& request, AnswerParts& par
   }
   for (size_t i = 0; i < (*parsed)->selections().size(); ++i) {
     SelectionRun run(job.spec(), &(*parsed)->selections()[i], job.views(), &job);
-    if (request.kind == RoundRequest::Kind::kStats) {
+    if (request.kind == IndexNeed::kStats) {
       parts.part().stats.push_back(run.Stats());
       continue;
     }
@@ -78,9 +78,9 @@ void AnswerWithHits(QueryJob& job, const RoundRequest& request, AnswerParts& par
 
 void AnswerRound(QueryJob& job, const RoundRequest& request) {
   AnswerParts parts(&job);
-  if (request.kind == RoundRequest::Kind::kTags) {
+  if (request.kind == IndexNeed::kTags) {
     ForEachTag(job, [&](std::string tag) { parts.AddText(std::move(tag)); });
-  } else if (request.kind == RoundRequest::Kind::kKeys) {
+  } else if (request.kind == IndexNeed::kKeys) {
     AnswerWithKeys(job, parts);
   } else {
     AnswerWithHits(job, request, parts);
@@ -179,7 +179,7 @@ AnswerPiece AnswerSearchRound(const Services& services, DbIndex db, Argv argv,
   const auto at_once = [&](const SearchAnswer& answer) {
     return AnswerPiece{AnswerPiece::Kind::kLast, asked.readable, 0, 0, EncodeSearchAnswer(answer)};
   };
-  if (round->kind == RoundRequest::Kind::kFigures)
+  if (round->kind == IndexNeed::kFigures)
     return at_once(
         {.figures = FiguresOfIndex(*spec, indexes.ShardsOf(asked.readable), asked.readable)});
   if (argv.size() < 3) return {};

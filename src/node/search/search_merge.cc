@@ -6,8 +6,6 @@
 namespace torc::cluster {
 namespace {
 
-using RoundKind = RoundRequest::Kind;
-
 constexpr std::string_view kMalformedRound = "ERR Another node has sent a malformed answer";
 
 // Decodes and frees the pieces one by one, until `take` returns an error.
@@ -76,10 +74,7 @@ Status MergeHits(QueryJob& job, const QueryReplyTo& client, const RoundRequest& 
 Status MergeTags(QueryJob& job, std::vector<std::string>& pieces, ReplyWriter& reply) {
   TagSet tags;
   TORC_RETURN_IF_ERROR(ForEachAnswer(pieces, job, [&](SearchAnswer& answer) {
-    for (std::string& tag : answer.texts) {
-      tags.insert(std::move(tag));
-      job.Step(kUnitsOfListedTag);
-    }
+    for (std::string& tag : answer.texts) AddTag(std::move(tag), job, &tags);
     return Status::Ok();
   }));
   ReplyTags(std::move(tags), job, reply);
@@ -90,11 +85,11 @@ Status MergeSum(QueryJob& job, const QueryReplyTo& client, RoundRequest request,
                 std::vector<std::string>& pieces, ReplyWriter& reply) {
   StatusOr<SearchAnswer> sum = AddUpAnswers(pieces, job);
   if (!sum.ok()) return sum.status();
-  if (request.kind == RoundKind::kFigures) {
+  if (request.kind == IndexNeed::kFigures) {
     ReplyIndexInfo(job.spec(), sum->figures, *client.cursors, reply);
     return Status::Ok();
   }
-  request.kind = RoundKind::kHits;
+  request.kind = IndexNeed::kHits;
   ++request.random;
   request.stats = std::move(sum->stats);
   job.output().Append(EncodeRoundRequest(request));
@@ -124,9 +119,9 @@ StatusOr<SearchAnswer> AddUpAnswers(std::vector<std::string>& pieces, Pace& pace
 void MergeRound(QueryJob& job, const QueryReplyTo& client, RoundRequest request,
                 std::vector<std::string> pieces) {
   ReplyWriter reply(&job.output(), client.protocol);
-  const RoundKind kind = request.kind;
-  const Status status = kind == RoundKind::kHits ? MergeHits(job, client, request, pieces)
-                        : kind == RoundKind::kTags
+  const IndexNeed kind = request.kind;
+  const Status status = kind == IndexNeed::kHits ? MergeHits(job, client, request, pieces)
+                        : kind == IndexNeed::kTags
                             ? MergeTags(job, pieces, reply)
                             : MergeSum(job, client, std::move(request), pieces, reply);
   if (!status.ok()) reply.Error(status.message());

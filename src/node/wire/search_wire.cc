@@ -41,7 +41,7 @@ class SearchWriter {
   void Put(uint64_t number) { writer_.Varint(number); }
   void Put(bool flag) { writer_.U8(flag ? 1 : 0); }
   void Put(double number) { writer_.Fixed(number); }
-  void Put(RoundRequest::Kind kind) { writer_.U8(static_cast<uint8_t>(kind)); }
+  void Put(IndexNeed kind) { writer_.U8(static_cast<uint8_t>(kind)); }
   void Put(const std::string& text) { writer_.Blob(text); }
   void Put(const std::optional<std::string>& text) {
     Put(text.has_value());
@@ -78,9 +78,9 @@ class SearchReader {
     number = reader_.Fixed<double>();
     if (std::isnan(number)) reader_.Invalidate();
   }
-  void Get(RoundRequest::Kind& kind) {
-    kind = static_cast<RoundRequest::Kind>(reader_.U8());
-    if (kind > RoundRequest::Kind::kKeys) reader_.Invalidate();
+  void Get(IndexNeed& kind) {
+    kind = static_cast<IndexNeed>(reader_.U8());
+    if (kind > IndexNeed::kKeys) reader_.Invalidate();
   }
   void Get(std::string& text) { text = reader_.Blob(reader_.remaining()); }
   void Get(std::optional<std::string>& text) {

@@ -13,8 +13,7 @@
 namespace torc::cluster {
 
 struct RoundRequest {
-  using Kind = IndexNeed;
-  Kind kind = Kind::kHits;
+  IndexNeed kind = IndexNeed::kHits;
   std::string command{};  // its own name
   std::string index{};    // never an alias
   uint64_t fingerprint = 0;

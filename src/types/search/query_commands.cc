@@ -12,6 +12,8 @@
 namespace torc {
 namespace {
 
+constexpr uint64_t kUnitsOfListedTag = 30;
+
 QueryJobs::Key JobKeyOf(const Session& session) {
   return {QueryJobs::Key::Kind::kClient, session.id.value(), session.commands};
 }
@@ -62,10 +64,7 @@ void ListTags(QueryJob& job, int protocol) {
   const StatusOr<FieldIndex> field = TagFieldOf(job.spec(), job.argv()[2]);
   if (!field.ok()) return reply.Error(field.status().message());
   TagSet tags;
-  ForEachTag(job, [&](std::string tag) {
-    tags.insert(std::move(tag));
-    job.Step(kUnitsOfListedTag);
-  });
+  ForEachTag(job, [&](std::string tag) { AddTag(std::move(tag), job, &tags); });
   job.CloseViews();
   ReplyTags(std::move(tags), job, reply);
 }
@@ -261,6 +260,11 @@ void ForEachTag(QueryJob& job, const std::function<void(std::string tag)>& visit
       return !job.is_stopped();
     });
   }
+}
+
+void AddTag(std::string tag, Pace& pace, TagSet* tags) {
+  tags->insert(std::move(tag));
+  pace.Step(kUnitsOfListedTag);
 }
 
 void ReplyTags(TagSet tags, Pace& pace, ReplyWriter& reply) {

@@ -80,12 +80,12 @@ void ReplyToQuery(SearchCall& call, const QueryReplyTo& client, uint64_t total,
                   const TermStats& stats, QueryJob& job);
 
 // --- FT.TAGVALS
-using TagSet = absl::btree_set<std::string, TextLess>;
 // An error's message is the client's reply.
 StatusOr<FieldIndex> TagFieldOf(const IndexSpec& spec, std::string_view name);
-inline constexpr uint64_t kUnitsOfListedTag = 30;
 // Those that a document of the job's views has, once for each view.
 void ForEachTag(QueryJob& job, const std::function<void(std::string tag)>& visit);
+using TagSet = absl::btree_set<std::string, TextLess>;
+void AddTag(std::string tag, Pace& pace, TagSet* tags);
 void ReplyTags(TagSet tags, Pace& pace, ReplyWriter& reply);
 
 // --- FT.CURSOR

@@ -13,7 +13,7 @@ namespace {
 
 struct SlicedQuery {
   CommandWords words{};
-  RoundRequest::Kind kind = RoundRequest::Kind::kHits;
+  IndexNeed kind = IndexNeed::kHits;
   std::string expected{};
 };
 
@@ -30,12 +30,11 @@ AnswerPiece SliceOfAnswer(IndexedShard& shard, const SlicedQuery& query, uint64_
 }
 
 SlicedQuery RandomSlicedQuery(IndexedShard& shard, int turn) {
-  using Kind = RoundRequest::Kind;
   const std::string index = shard.Pick({"hashes", "hashes", "json"});
   const std::string text = RandomQuery(shard, turn % 3).text;
   const std::string kind = shard.Pick({"tags", "stats", "sorted", "sorted", "keys"});
-  if (kind == "tags") return {{"FT.TAGVALS", index, "g"}, Kind::kTags};
-  if (kind == "stats") return {{"FT.SEARCH", index, "red|blue"}, Kind::kStats};
+  if (kind == "tags") return {{"FT.TAGVALS", index, "g"}, IndexNeed::kTags};
+  if (kind == "stats") return {{"FT.SEARCH", index, "red|blue"}, IndexNeed::kStats};
   if (kind == "keys") return {{"FT.SEARCH", index, "*", "INKEYS", "4", "d1", "d2", "d3", "d4"}};
   return {{"FT.SEARCH", index, text, "SORTBY", shard.Pick({"t", "n"}), "DIALECT", "2"}};
 }
