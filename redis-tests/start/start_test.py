@@ -103,7 +103,9 @@ class RightConfigurations(StartTest):
                                             stderr=log)
         self.wait_told("Ready to accept connections unix")
         with open("/proc/net/tcp", encoding="ascii") as four, open("/proc/net/tcp6", encoding="ascii") as six:
-            self.assertNotIn(f":{port:04X} 0", four.read() + six.read())
+            sockets = [line.split() for line in (*four, *six)]
+        listening = [local for _, local, _, state, *_ in sockets if state == "0A"]
+        self.assertEqual([local for local in listening if local.endswith(f":{port:04X}")], [])
 
     def test_few_open_files_are_enough_for_as_many_clients_as_it_says(self):
         self.put("limited", f'#!/bin/sh\nulimit -n 256\nexec {server_in_folder.SERVER} "$@"\n'.encode())
