@@ -83,6 +83,10 @@ class MemoryMeter {
   // The part of the thread it counts: what it allocated less what it freed, which may have
   // been another's (it wraps). Any thread may ask while that one lives.
   size_t thread_bytes() const;
+  // All that this thread has ever allocated.
+  uint64_t turnover_bytes() const {
+    return allocated_ == nullptr ? 0 : __atomic_load_n(allocated_, __ATOMIC_RELAXED);
+  }
   // As AllocatedBytes, or the gauge.
   size_t MeasureProcess() const { return gauge_ == nullptr ? AllocatedBytes() : gauge_(); }
   // For a simulator, whose processes share the allocator: from now on all figures are the gauge's.

@@ -65,11 +65,14 @@ Eviction::Outcome Eviction::MakeRoom(size_t wanted_bytes) {
   return outcome == Outcome::kFull && IsFullOfBuffers() ? Outcome::kLater : outcome;
 }
 
+bool Eviction::ExpectsRoom() const {
+  constexpr int64_t kPatienceNs = 5'000'000'000;
+  return can_spill() && clock_->MonoNs() - exceeded_since_ns_ < kPatienceNs;
+}
+
 bool Eviction::IsFullOfBuffers() const {
   constexpr size_t kKeysShare = 32;
-  constexpr int64_t kPatienceNs = 5'000'000'000;
-  return Weigh() <= budget_->limit_bytes() / kKeysShare &&
-         clock_->MonoNs() - exceeded_since_ns_ < kPatienceNs;
+  return Weigh() <= budget_->limit_bytes() / kKeysShare && ExpectsRoom();
 }
 
 [[gnu::always_inline]] inline Eviction::Outcome Eviction::MeetBudget(size_t wanted_bytes) {
@@ -80,8 +83,10 @@ bool Eviction::IsFullOfBuffers() const {
     is_calm_ = peers_ == nullptr && exceeded_since_ns_ == 0 && !(ration_ && may_evict());
     return Outcome::kFits;
   }
+  budget_->CorrectDrift();
   if (peers_ == nullptr) return Work(wanted_bytes);
   if (budget_->Renew(wanted_bytes, may_make_room()) && budget_->ExcessBytes(wanted_bytes) == 0) {
+    NoteExceeded(false);
     return Outcome::kFits;
   }
   using Asked = EvictionPeers::Asked;

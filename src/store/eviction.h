@@ -163,6 +163,8 @@ class Eviction {
   // --- For the disk tier
   // Bytes of the shard's keys in memory, with its copies; without a tier, as far as their pools can give.
   size_t Weigh() const;
+  // After kLater: whether there is a tier and the excess is so recent that buffers may be its cause.
+  bool ExpectsRoom() const;
   // Evicts the best candidate in memory; false if there is none. While the keys of pools are being
   // counted it may do a step of that instead.
   bool EvictOne();

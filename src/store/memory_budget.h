@@ -3,6 +3,7 @@
 // What one shard's memory may be and what it is. With one shard both are the process's; several
 // share the limit through a ledger, and each knows what its lease still allows without asking.
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <limits>
@@ -29,11 +30,21 @@ class MemoryBudget {
   void Sync() {
     if (ledger_ == nullptr) return account_.meter.Sync();
     ledger_->CountThisThread(&account_);
+    if (limited()) CorrectDrift();
     TakeLease(0);
   }
   // Now and then, by a thread that has all shards to itself: see MemoryLedger.
   void Recount() {
     if (ledger_ != nullptr) ledger_->Recount();
+  }
+  // What the shard has allocated and another thread has freed still counts until the next Sync or
+  // Recount. In a cluster that can be all of a small limit, so this measures again after each 64th.
+  void CorrectDrift() {
+    constexpr size_t kTurnoverBytesMin = size_t{2} << 20;
+    const uint64_t turnover = account_.meter.turnover_bytes();
+    if (turnover - measured_turnover_ < std::max(limit_bytes_ / 64, kTurnoverBytesMin)) return;
+    measured_turnover_ = turnover;
+    ledger_ == nullptr ? account_.meter.Sync() : ledger_->CorrectDrift();
   }
   // From now on the limit is shared through the ledger, which must outlive the budget; null: not
   // any more, to be called before the shard's thread ends.
@@ -122,6 +133,7 @@ class MemoryBudget {
   size_t limit_bytes_ = 0;
   size_t uncounted_bytes_ = 0;
   int64_t leaving_bytes_ = 0;
+  uint64_t measured_turnover_ = 0;  // the meter's, at the last CorrectDrift that measured
 };
 
 }  // namespace torc

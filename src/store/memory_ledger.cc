@@ -33,6 +33,15 @@ void MemoryLedger::Recount() {
   others_bytes_ = static_cast<int64_t>(AllocatedBytes()) - ThreadsBytes();
 }
 
+void MemoryLedger::CorrectDrift() {
+  constexpr int64_t kErrorBytes = 1 << 20;
+  const std::lock_guard lock(mutex_);
+  const int64_t before = ThreadsBytes();
+  const auto allocated = static_cast<int64_t>(AllocatedBytes());
+  const int64_t others = allocated - std::min(before, ThreadsBytes());
+  if (others < others_bytes_ - kErrorBytes) others_bytes_ = others;
+}
+
 size_t MemoryLedger::UsedBytes() {
   const std::lock_guard lock(mutex_);
   // Since the last Recount the shards may have freed what other threads have allocated since.

@@ -54,6 +54,8 @@ class MemoryLedger {
   // arenas one after another: while others allocate the sum would be wrong by whatever they take
   // and give back meanwhile, so all of them must stand still.
   void Recount();
+  // The same at any time, but only to correct a count that is too high by more than that error.
+  void CorrectDrift();
   // What all threads have allocated.
   size_t UsedBytes();
   // Whether the account's lease is void: a shard has taken much more than it had leased.

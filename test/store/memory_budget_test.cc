@@ -26,6 +26,24 @@ TEST_CASE("one shard may take all up to the limit") {
   CHECK_FALSE(budget.Renew(kMiB, false));
 }
 
+TEST_CASE("what another thread has freed stops counting") {
+  MemoryLedger ledger;
+  MemoryBudget budget;
+  SUBCASE("alone") {}
+  SUBCASE("with a ledger") {
+    budget.Share(&ledger);
+  }
+  budget.Sync();
+  const size_t before = budget.used_bytes();
+  budget.set_limit_bytes(before + 10 * kMiB);
+  std::thread([block = Allocate(20 * kMiB)] { Free(block); }).join();
+  REQUIRE(budget.used_bytes() > budget.limit_bytes());
+  budget.CorrectDrift();
+  budget.Renew(0, false);
+  CHECK(budget.used_bytes() < before + 2 * kMiB);
+  CHECK(budget.ExcessBytes() == 0);
+}
+
 TEST_CASE("shards that share a limit lease a little at a time") {
   MemoryLedger ledger;
   MemoryBudget budget;
