@@ -214,7 +214,7 @@ class Connection final : public StreamHandler, public ClientSocket {
   bool queued = false;                      // in the list of the ready
   WaitCause parked_for = WaitCause::kNone;  // in that queue of ParkedClients
   bool held = false;                        // replies wait for the disk
-  bool throttled = false;                   // parked, and not read from until then
+  bool throttled = false;                   // not read from, since its pipeline waits
   bool backlog = false;                     // more commands have arrived than a turn takes
   bool skips_trial = false;  // its next command is a script that another shard has sent back
   Waiting waiting = Waiting::kNothing;

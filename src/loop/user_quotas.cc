@@ -140,8 +140,6 @@ void UserQuotas::WakeDue() {
       queue.pop_front();
       connection->waiting = Waiting::kNothing;
       connection->seat.has_turn = true;
-      if (std::exchange(connection->throttled, false) && !connection->ended())
-        connection->stream().StartReading();
       owner_->Ready(connection);
     }
     if (queue.empty()) queues_.erase(at);

@@ -17,10 +17,15 @@
 namespace torc {
 namespace {
 
-// A client with a command in flight sends no other while the link has this many bytes unanswered.
-constexpr size_t kWaitingBytesMax = size_t{16} << 20;
 // Once this many slots are recorded as having a read in flight, every slot counts as having one.
 constexpr size_t kReadSlotsMax = 256;
+
+// A client with a command in flight sends no other while the link has this many bytes unanswered.
+// They count against maxmemory.
+size_t WaitingBytesMax(size_t memory_limit_bytes) {
+  constexpr size_t kBytesMax = size_t{16} << 20;
+  return memory_limit_bytes == 0 ? kBytesMax : std::min(kBytesMax, memory_limit_bytes / 64);
+}
 
 // Whether the client has a read of `slot` in flight. A read has no receipt, so if it were retried
 // it would see a later stamped write of the same client.
@@ -355,7 +360,8 @@ Route NodeForwarder::Send(Connection& connection, Call call, Write write) {
   if (call.use == NodeLink::Use::kShares && IsInVain(call))
     return Route::Refused(errors::kSlotNotServed);
   NodeLink* const link = LinkFor(call);
-  const bool is_behind = link != nullptr && link->waiting_bytes() > kWaitingBytesMax;
+  const size_t bytes_max = WaitingBytesMax(parts_.shard->eviction().budget().limit_bytes());
+  const bool is_behind = link != nullptr && link->waiting_bytes() > bytes_max;
   if (is_behind && calls.awaited > 0) return AwaitReplies(connection);
   call.wants_reply = session.reply_mode == ReplyMode::kOn;
   if (session.reply_mode == ReplyMode::kSkipThis) session.reply_mode = ReplyMode::kOn;

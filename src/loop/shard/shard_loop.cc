@@ -72,12 +72,17 @@ void AnswerBroken(Connection& connection, CommandStats* stats) {
   }
 }
 
-// The rest of a pipeline that waits for a cluster's write window, the disk tier or its user's limits takes no memory in the kernel's hands.
-void Throttle(Connection& connection) {
-  const bool has_enough = connection.input().size() >= InputBuffer::kLargeBytesMin;
-  if (!has_enough || !connection.stream().reading()) return;
-  connection.stream().PauseReading();
-  connection.throttled = true;
+// The rest of a pipeline that waits for the server stays in the kernel, where it takes none of
+// maxmemory. Reading goes on when what has been read is worked off, not at the end of each wait.
+void Throttle(Connection& connection, bool waits) {
+  if (waits && connection.input().size() >= InputBuffer::kLargeBytesMin) [[unlikely]] {
+    if (!connection.stream().reading()) return;
+    connection.stream().PauseReading();
+    connection.throttled = true;
+  } else if (connection.throttled) [[unlikely]] {
+    connection.throttled = false;
+    if (!connection.ended()) connection.stream().StartReading();
+  }
 }
 
 // Whether reads of the disk tier have ended.
@@ -498,9 +503,10 @@ void ShardLoop::Finish(const Work& work) {
   connection.input().Settle(limited ? 0 : connection.parser().wanted_bytes());
   if (!has_more && limits_.IsOverInput(connection)) return Close(&connection);
   clients_.Count(&connection);
-  if (awaits_disk || connection.waiting == Waiting::kQuota ||
-      (connection.is_parked() && groups_ != nullptr && groups_->state().post.window().is_awaited()))
-    Throttle(connection);
+  const bool waits = awaits_disk || connection.parked_for == WaitCause::kMemory ||
+                     connection.waiting != Waiting::kNothing || IsCoordinated(session);
+  // A blocked client is read from, to notice when it leaves.
+  Throttle(connection, waits && !connection.forwarded.blocks && !IsBlocked(session));
   if (has_more) return Ready(&connection);
   limits_.MakeRoomFor(connection);
 }
@@ -519,11 +525,7 @@ void ShardLoop::Close(Connection* connection) {
 }
 
 void ShardLoop::WakeParked(WaitCauses causes) {
-  parked_.Wake(causes, [this](Connection* connection) {
-    const bool reads_again = std::exchange(connection->throttled, false) && !connection->ended();
-    if (reads_again) connection->stream().StartReading();
-    Ready(connection);
-  });
+  parked_.Wake(causes, [this](Connection* connection) { Ready(connection); });
 }
 
 void ShardLoop::CloseAll() {
