@@ -134,6 +134,26 @@ class Tier(LinkedCase):
             self.assertLess(self.figure(slow, "used_memory"), 1.6 * MEMORY)
         self.until(lambda: "does not keep up with the writes" in slow.log())
 
+    def test_a_write_of_an_available_key_waits_five_seconds_for_buffers_to_empty(self):
+        link, node = self.start("maxdisk 1gb", AVAILABLE[0]), self.nodes[0]
+
+        def fill_buffers():
+            senders = [self.link(node.port) for _ in range(3)]
+            for sender in senders:
+                sender.socket.sendall(b"*2\r\n$4\r\nECHO\r\n$%d\r\n" % (MEMORY // 2) + bytes(MEMORY // 2))
+            self.until(lambda: self.figure(node, "used_memory") > 1.5 * MEMORY)
+            return senders
+        senders = fill_buffers()
+        link.send(("SET", "key:1", "v"))
+        self.until(lambda: b"wait=memory" in node.call("CLIENT", "LIST"))
+        for sender in senders:
+            sender.close()
+        self.assertEqual(link.read(), "OK")
+        self.until(lambda: self.figure(node, "used_memory") < MEMORY / 2)
+        fill_buffers()
+        with self.assertRaisesRegex(ReplyError, "^OOM"):
+            link.call("SET", "key:2", "v")
+
     def test_a_failover_begins_warm(self):
         link = self.start("maxdisk 1gb", "cluster-balance-min-cpu 100")
         # Victims are sampled, so a few of the first keys outlast KEYS in memory. Those would never be loaded.

@@ -158,7 +158,7 @@ Route AvailableRouter::JudgeAvailable(Session& session, const Command& command, 
   if (!owner)
     return reads_several && !keys_.fetches().HasFetched(session, command, argv)
                ? Route::Parked(WaitCause::kCopies)
-               : keys_.JudgeMemory(command);
+               : keys_.JudgeMemory(command, argv);
   // A forwarded read would not be tracked.
   const bool is_tracked = session.tracking != nullptr && command.Has(kReadonly) &&
                           command.spec.group != torc::Group::kCluster &&
@@ -186,7 +186,7 @@ Route AvailableRouter::JudgeAcrossSlots(Session& session, const Command& command
   };
   const bool splits = first.available.moving() >= 0 ||
                       std::ranges::any_of(KeysOfCall(command, session.db, argv), is_elsewhere);
-  return splits ? Route{.kind = Route::Kind::kCoordinated} : keys_.JudgeMemory(command);
+  return splits ? Route{.kind = Route::Kind::kCoordinated} : keys_.JudgeMemory(command, argv);
 }
 
 Route AvailableRouter::JudgeAtShard(const Session& session, const Command& command, Argv argv) {

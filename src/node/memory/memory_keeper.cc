@@ -147,11 +147,11 @@ void MemoryKeeper::SetWindow(MonoUs now) {
   const int64_t step =
       MemoryAccount::StepBytes(static_cast<int64_t>(parts_.settings->memory_limit_bytes));
   const int64_t bytes = is_held_ ? 0 : std::clamp(free_bytes_ / 16, step, SharedWindow::kBytesMax);
-  SharedWindow& window = parts_.shared_state->window;
-  const bool has_grown = window.bytes_max.exchange(bytes) < bytes;
-  if (has_grown && (window.is_awaited[0] || window.is_awaited[1])) {
-    parts_.messages[0].push_back({ToShard::Kind::kMayWrite});
-  }
+  bool wakes = false;
+  for (SharedWindow* window :
+       {&parts_.shared_state->window, &parts_.shared_state->available_window})
+    wakes |= window->bytes_max.exchange(bytes) < bytes && window->has_waiters();
+  if (wakes) parts_.messages[0].push_back({ToShard::Kind::kMayWrite});
 }
 
 MemoryKeeper::Need MemoryKeeper::NeedOf(const Replica& replica, MonoUs now) const {

@@ -6,6 +6,9 @@
 
 namespace torc::cluster {
 
+AvailableWaits::AvailableWaits(ShardState* state)
+    : state_(*state), window_(&state->shared().available_window) {}
+
 void AvailableWaits::Await(Awaited awaited) {
   const auto same = std::ranges::find(awaited_, awaited.at, &Awaited::at);
   if (same == awaited_.end()) return awaited_.push_back(awaited);
@@ -35,9 +38,20 @@ void AvailableWaits::EndBorrow() {
   std::erase_if(awaited_, [this](const Awaited& awaited) { return awaited.at != this; });
 }
 
+void AvailableWaits::AddToWindow(size_t bytes, available::Copies copies) {
+  window_.Add(bytes);
+  unkept_.push_back({vnode_->coordinator().batch(), bytes, copies});
+}
+
 void AvailableWaits::Release() {
-  for (size_t i = 0; i < (waits_.empty() ? 1 : kept_.size()); ++i)
+  for (size_t i = 0; i < (empty() ? 1 : kept_.size()); ++i)
     kept_[i] = vnode_->Kept(static_cast<available::Copies>(i));
+  std::erase_if(unkept_, [this](const Unkept& write) {
+    const bool is_kept = write.batch <= kept_[static_cast<size_t>(write.copies)];
+    if (is_kept) window_.Remove(write.bytes);
+    return is_kept;
+  });
+  if (window_.TakeOpened()) state_.ended_waits.End({WaitCause::kMemory});
   for (auto& [awaited, wait] : waits_) {
     if (awaited.job != 0 && awaited.job <= vnode_->values().copier().ended_count())
       awaited = {this, awaited.copies, 0, vnode_->coordinator().batch()};

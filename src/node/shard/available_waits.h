@@ -10,6 +10,7 @@
 
 #include "node/available/vnode.h"
 #include "node/shard/group_tail.h"
+#include "node/shared/write_window.h"
 
 namespace torc::cluster {
 
@@ -26,7 +27,7 @@ class AvailableWaits {
   };
 
   // `state` must outlive it.
-  explicit AvailableWaits(ShardState* state) : state_(*state) {}
+  explicit AvailableWaits(ShardState* state);
   // Before anything waits here.
   void set_vnode(Vnode* vnode) { vnode_ = vnode; }
 
@@ -46,13 +47,24 @@ class AvailableWaits {
   void EndBorrow();
 
   // --- Those that wait at this shard
-  bool empty() const { return waits_.empty(); }
+  bool empty() const { return waits_.empty() && unkept_.empty(); }
+  WriteWindow& window() { return window_; }
+  // A write has just run on this shard's vnode. It is in the window until so many copies have it.
+  void AddToWindow(size_t bytes, available::Copies copies);
   // Whether the disk has taken a batch since the last Release.
   bool HasKeptMore() const { return vnode_->Kept(available::Copies::kOne) != kept_[0]; }
   void Release();
 
  private:
+  struct Unkept {
+    uint64_t batch = 0;
+    size_t bytes = 0;
+    available::Copies copies = available::Copies::kOne;
+  };
+
   ShardState& state_;
+  WriteWindow window_;
+  std::vector<Unkept> unkept_;  // the writes in the window
   Vnode* vnode_ = nullptr;
   std::vector<Awaited> awaited_;
   std::vector<std::pair<Awaited, GroupWait>> waits_;

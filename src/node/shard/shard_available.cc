@@ -17,7 +17,9 @@
 namespace torc::cluster {
 namespace {
 
-constexpr int64_t kHeldRetryUs = 2000;
+constexpr int64_t kRoomRetryUs = 2000;
+// The window wakes its writers when it opens. If the disk fails it stays shut, and they go elsewhere.
+constexpr int64_t kWindowRetryUs = 100'000;
 
 }  // namespace
 
@@ -106,19 +108,19 @@ bool ShardAvailable::IsIdempotent(const Command& command, Argv argv) const {
 }
 
 // The dispatcher leaves that to the shard of the key's partition, and counts on others to make room.
-Route ShardAvailable::JudgeMemory(const Command& command) {
+Route ShardAvailable::JudgeMemory(const Command& command, Argv argv) {
   Eviction& eviction = state_.shard().eviction();
   if (!eviction.limited() || !command.Has(kDenyOom)) return {.kind = Route::Kind::kAvailable};
   const Eviction::Outcome outcome = eviction.MakeRoom(0);
+  if (outcome == Eviction::Outcome::kLater && eviction.ExpectsRoom())
+    return state_.ended_waits.ParkUntil(WaitCause::kMemory, state_.now() + kRoomRetryUs);
   const size_t limit = eviction.budget().limit_bytes();
   const bool is_full =
       outcome == Eviction::Outcome::kFull ||
       (outcome == Eviction::Outcome::kLater && eviction.budget().used_bytes() > limit + limit / 32);
   if (is_full) return Route::Refused(errors::kOom);
-  // The window is also full while strong writes lack a majority, for which these do not wait.
-  const bool is_held = state_.shared().window.bytes_max == 0;
-  if (!is_held) return {.kind = Route::Kind::kAvailable};
-  return state_.ended_waits.ParkUntil(WaitCause::kMemory, state_.now() + kHeldRetryUs);
+  if (waits_.window().Admits(ArgumentBytes(argv))) return {.kind = Route::Kind::kAvailable};
+  return state_.ended_waits.ParkUntil(WaitCause::kMemory, state_.now() + kWindowRetryUs);
 }
 
 ColdReads::Need ShardAvailable::NeedOf(DbIndex db, const Command& command, Argv argv) {
@@ -159,6 +161,8 @@ void ShardAvailable::Run(CommandContext& context) {
   values.set_wants_events(HasKeyListeners(state_));
   const uint64_t jobs = values.copier().begun_count();
   KeyEvents events = owner.vnode_->Run(context, copies);
+  if (context.command.Has(kDenyOom) && state_.shard().eviction().limited())
+    owner.waits_.AddToWindow(ArgumentBytes(context.argv), copies);
   waits_.Await({&owner.waits_, copies,
                 values.copier().begun_count() > jobs ? values.copier().begun_count() : 0});
   if (!values.wants_events()) return;
@@ -180,7 +184,7 @@ std::string ShardAvailable::Serve(const Step& step) {
   if (state_.parts.available->FormOf(*command).how == nullptr ||
       !AreAllAvailable(step.db, *command, argv))
     return EncodedError(kModeChanges);
-  if (const Route route = JudgeMemory(*command); route.kind == Route::Kind::kRefused)
+  if (const Route route = JudgeMemory(*command, argv); route.kind == Route::Kind::kRefused)
     return EncodedError(route.error);
   const std::vector<CallKey> keys = KeysOfCall(*command, step.db, argv);
   const int slot = KeySlot(keys[0].text).value();

@@ -51,7 +51,7 @@ class ShardAvailable final : public OtherKeys {
   // As ClusterRouter::AdmitsRead, for all other keys.
   const Services* AdmitsRead(const Session& session, const Command& command, const KeyRef& key);
   // Whether a call that runs on this node may, as far as memory goes.
-  Route JudgeMemory(const Command& command);
+  Route JudgeMemory(const Command& command, Argv argv);
   ColdReads::Need NeedOf(DbIndex db, const Command& command, Argv argv);
   bool reads_disk() const {
     return vnode_ != nullptr && vnode_->tier() != nullptr && vnode_->tier()->is_reading();
@@ -101,7 +101,9 @@ class ShardAvailable final : public OtherKeys {
   bool has_output() const { return vnode_ != nullptr && vnode_->has_output(); }
   // Call HandOver before a turn of the shard's driver, and NoteDriven after it.
   void HandOver() {
-    if (vnode_ != nullptr) vnode_->HandOver();
+    if (vnode_ == nullptr) return;
+    vnode_->HandOver();
+    waits_.window().Share();
   }
   void NoteDriven() {
     may_release_ = (!waits_.empty() || fetches_.has_asked()) && waits_.HasKeptMore();

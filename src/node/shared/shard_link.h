@@ -85,7 +85,7 @@ struct ToShard {
     kTextFailed,  // number: of a metadata change made here, whose outcome is unknown
     kClusterMap,  // cluster_map
     kMayPublish,  // SharedNodeState::messages_out has room again
-    kMayWrite,    // SharedNodeState::window has room again
+    kMayWrite,    // a write window has room again
     kRoom,        // term: a node id; number, signed: its room for our keys (shared_eviction.h)
     kCurrent,     // number: the copy is current as of then (copy_reads.h); 0: complete, age unknown
     kSeed,        // number: the cluster's hash seed, which the node has just learned

@@ -119,6 +119,8 @@ class SharedNodeState {
   std::atomic<bool> may_cancel_checkpoint = false;     // likewise; its data counts as garbage
   std::atomic<bool> rations_keys = false;  // eviction follows kRoom alone, not maxmemory
   SharedWindow window;
+  // Writes of available keys have their own: `window` stays full while strong ones lack a majority.
+  SharedWindow available_window;
   std::atomic<int64_t> behind_at_us = 0;             // when a shard last had a long backlog
   std::atomic<bool> has_redirected = false;          // set by the shards; reset by a leaving node
   Posted<LiveSettings> settings;                     // set by the first shard

@@ -21,6 +21,8 @@ struct SharedWindow {
   std::atomic<int64_t> bytes_max = kBytesMax;  // set by the consensus thread; 0: all writers wait
   std::array<std::atomic<int64_t>, 2> bytes{};
   std::array<std::atomic<bool>, 2> is_awaited{};
+
+  bool has_waiters() const { return is_awaited[0] || is_awaited[1]; }
 };
 
 // A shard's side of the window.
@@ -47,7 +49,6 @@ class WriteWindow {
     shared_->is_awaited[kind] = true;
     return IsOpen(kind);  // it may have opened just before is_awaited was set
   }
-  bool is_awaited() const { return shared_->is_awaited[0] || shared_->is_awaited[1]; }
   bool TakeOpened() {
     Share();
     bool has_opened = false;

@@ -30,11 +30,11 @@ TEST_CASE("all writes wait while the window is shut") {
   WriteWindow window(&shared);
   shared.bytes_max = 0;
   CHECK_FALSE(window.Admits(1));
-  CHECK(window.is_awaited());
+  CHECK(shared.has_waiters());
   CHECK_FALSE(window.TakeOpened());
   shared.bytes_max = 1;
   CHECK(window.TakeOpened());
-  CHECK_FALSE(window.is_awaited());
+  CHECK_FALSE(shared.has_waiters());
 }
 
 }  // namespace
