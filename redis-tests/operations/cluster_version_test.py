@@ -16,7 +16,7 @@ from server_under_test import take_flags  # noqa: E402
 from standalone_cluster import StandaloneCluster  # noqa: E402
 
 SERVER = "build/dev/src/torc-server"
-NEWEST = 4
+NEWEST = 5
 
 
 class Version(unittest.TestCase):

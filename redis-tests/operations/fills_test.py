@@ -17,7 +17,7 @@ from server_under_test import take_flags  # noqa: E402
 
 # Under `long:` a reader that waits in vain fails its test.
 RULES = ("pool long prefix long: fill-wait 60000", "pool brief prefix brief: fill-wait 300",
-         "pool graced prefix graced: fill-wait 60000 grace 600")
+         "pool graced prefix graced: fill-wait 60000 grace 600 stale-ttl 60000")
 KEY_COUNT = 6  # so that some lie at other shards and nodes
 
 
@@ -42,6 +42,7 @@ class Fills:
         first, writer, *others = self.links(14)
         for number in range(KEY_COUNT):
             key = f"long:wait{number}"
+            self.expired(writer, key)
             self.assertIsNone(first.call("GET", key))
             self.assertIsNone(first.call("GET", key))
             for link in others:
@@ -53,6 +54,7 @@ class Fills:
     def check_mget_takes_all_leases_and_waits_only_without_one(self):
         first, second, third = self.links(3)
         keys = [f"long:many{number}" for number in range(KEY_COUNT)]
+        self.expired(first, "long:own", *keys)
         self.assertEqual(first.call("MGET", *keys), [None] * KEY_COUNT)
         self.assertEqual(third.call("MGET", "long:own", *keys), [None] * (KEY_COUNT + 1))
         self.send_waiting(second, "MGET", *reversed(keys))
@@ -63,6 +65,7 @@ class Fills:
         first, other = self.links(2)
         for number in range(KEY_COUNT):
             key = f"long:shared{number}"
+            self.expired(first, key)
             first.call("GET", key)
             self.assertEqual([other.call("EXISTS", key), other.call("EVAL", "return redis.call('GET', KEYS[1])", 1, key)],
                              [0, None])
@@ -74,6 +77,7 @@ class Fills:
 
     def check_readers_that_leave_hold_up_nobody(self):
         first, leaver, half, stayer = self.links(4)
+        self.expired(first, "long:left")
         first.call("GET", "long:left")
         for link in (leaver, half, stayer):
             self.send_waiting(link, "GET", "long:left")
@@ -83,8 +87,26 @@ class Fills:
         first.call("SET", "long:left", "v")
         self.assertEqual(stayer.read(), b"v")
 
+    def check_nobody_waits_for_a_key_that_was_never_set(self):
+        links = self.links(6)
+        before = pools_of(links[0])["long"]["fill_waits"]
+        self.assertEqual([link.call("GET", "long:ban") for link in links], [None] * 6)
+        self.assertEqual(pools_of(links[0])["long"]["fill_waits"], before)
+
+    def check_a_reader_takes_over_from_one_that_disconnects(self):
+        for number in range(KEY_COUNT):
+            first, second = self.links(2)
+            key = f"long:orphan{number}"
+            self.expired(first, key)
+            first.call("GET", key)
+            self.send_waiting(second, "GET", key)
+            first.call("QUIT") if number % 2 else first.close()
+            second.socket.settimeout(30)
+            self.assertIsNone(second.read())
+
     def check_a_key_that_nobody_fills_stops_making_readers_wait(self):
         links = self.links(12)
+        self.expired(links[0], "brief:never")
         began = time.monotonic()
         self.assertEqual([link.call("GET", "brief:never") for link in links], [None] * 12)
         self.assertGreater(time.monotonic() - began, 0.25)
@@ -92,9 +114,10 @@ class Fills:
         self.assertEqual([link.call("GET", "brief:never") for link in links], [None] * 12)
         self.assertEqual(pools_of(links[0])["brief"]["fill_waits"], before)
 
-    def expired(self, link, key):
-        link.call("SET", key, "old", "PX", 1)
-        self.until(lambda: link.call("EXISTS", key) == 0)
+    def expired(self, link, *keys):
+        for key in keys:
+            link.call("SET", key, "old", "PX", 1)
+            self.until(lambda: link.call("EXISTS", key) == 0)
 
     def check_grace(self):
         first, other, writer = self.links(3)
@@ -109,7 +132,7 @@ class Fills:
     def check_a_deletion_ends_grace_and_bounds_the_stale_fill(self):
         first, other, deleter = self.links(3)
         deletions = (("DEL", "KEY"), ("UNLINK", "KEY", "elsewhere"), ("GETDEL", "KEY"), ("DELMATCH", "graced:gone*"),
-                     ("POOL", "FLUSH", "graced"), ("FLUSHDB",))
+                     ("POOL", "FLUSH", "graced"), ("FLUSHDB",), ("FLUSHALL",), ("EXPIRE", "KEY", 0), ("SUNIONSTORE", "KEY", "none"))
         for number, deletion in enumerate(deletions):
             key = f"graced:gone{number}"
             self.expired(deleter, key)
@@ -139,6 +162,7 @@ class OneThread(Fills, PoolCase):
         link = self.link(self.ports[0])
         with socket.create_connection(("127.0.0.1", port), timeout=60) as waiter, waiter.makefile("rb") as reader:
             for number in range(KEY_COUNT):
+                self.expired(link, f"long:{number}")
                 link.call("GET", f"long:{number}")
                 before = pools_of(link)["long"]["fill_waits"]
                 waiter.sendall(b"get long:%d\r\n" % number)
@@ -169,6 +193,7 @@ class Cluster(Fills, PoolCase):
         first, other = self.links(2)
         keys = [f"long:{number}" for number in range(12)]
         waiters = self.links(len(keys))
+        self.expired(first, *keys)
         for key, link in zip(keys, waiters):
             first.call("GET", key)
             self.send_waiting(link, "GET", key)

@@ -9,7 +9,7 @@
 namespace torc {
 
 // The values are in the topology, and operators see them (conf/manual/UPGRADES.md).
-enum class ClusterVersion : uint8_t { k1 = 1, k2, k3, k4, kNewest = k4 };
+enum class ClusterVersion : uint8_t { k1 = 1, k2, k3, k4, k5, kNewest = k5 };
 
 struct ClusterFeature {
   ClusterVersion since = ClusterVersion::k1;
@@ -32,5 +32,7 @@ inline constexpr ClusterFeature kFeatureShardCalls{ClusterVersion::k3};
 inline constexpr ClusterFeature kFeaturePools{ClusterVersion::k3, "pools, limits and TTLs in sets"};
 // Messages of transactions that go by a third node.
 inline constexpr ClusterFeature kFeatureDetours{ClusterVersion::k4};
+// Also POOL RELEASE, POOL INVALIDATE with a pattern, and which node has which `pool` line.
+inline constexpr ClusterFeature kFeatureFillWords{ClusterVersion::k5, "stale-ttl and expire-early"};
 
 }  // namespace torc

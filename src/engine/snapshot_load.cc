@@ -147,6 +147,7 @@ void Snapshots::EmptyDataSet() {
   if (const auto set_pools = PoolRulesLoader(services))
     (void)set_pools({}).ok();  // the config file's rules have been accepted before
   for (Keyspace* shard : services.process->dataset->shards()) {
+    shard->pools().NoteAllCleared();
     for (const DbIndex db : shard->NonEmptyDatabases()) {
       shard->Flush(db, Keyspace::FlushMode::kNow);
     }

@@ -83,6 +83,18 @@ void Connection::RepeatCommand(Argv argv) {
   input_.Settle();
 }
 
+void Connection::EndWith(std::string_view requests) {
+  stream_.PauseReading();
+  ended_ = true;
+  session_.close_after_reply = false;
+  session_.reply_mode = ReplyMode::kOff;
+  aside_.reset();
+  parser_ = RequestParser();
+  input_ = InputBuffer();
+  input_.Add(requests);
+  input_.Settle();
+}
+
 void Connection::PutAside() {
   constexpr size_t kBytesMin = InputBuffer::kLargeBytesMin;
   constexpr int32_t kOptionsMax = 4;

@@ -131,6 +131,8 @@ class Connection final : public StreamHandler, public ClientSocket {
   }
   // Puts a command before the input. Nothing of the input is parsed yet.
   [[gnu::cold]] void RepeatCommand(Argv argv);
+  // Takes nothing more from the client. These requests replace its input, and get no replies.
+  [[gnu::cold]] void EndWith(std::string_view requests);
   // Whole arguments of a large request that is not complete go into blocks of their own.
   void PutAside();
   // The unfinished array request: its size with the rest of the value being read, and its command.

@@ -1,11 +1,15 @@
 #include "loop/fill_waits.h"
 
 #include <algorithm>
+#include <array>
 #include <optional>
 #include <string>
 #include <utility>
 
+#include "base/cluster_version.h"
+#include "command/acl/access.h"
 #include "command/pool/fill_read.h"
+#include "resp/resp_text.h"
 
 namespace torc {
 namespace {
@@ -47,7 +51,9 @@ std::string_view FillWaits::TakeNote(Connection& connection, std::string_view re
                        (session.last_command->flags & kReadonly) != 0 &&
                        session.last_command->group == Group::kString;
   const bool may_wait = is_last && !HasFurtherInput(connection) && connection.parser().idle();
-  if (!TakeFillNote(session, noted->note, may_wait ? noted->args : std::vector<std::string_view>()))
+  const bool needs_args = may_wait || !noted->note.taken.empty();
+  if (!TakeFillNote(session, noted->note,
+                    needs_args ? noted->args : std::vector<std::string_view>()))
     return noted->reply;
   session.fills->state = FillState::kWaits;
   return {};
@@ -88,6 +94,28 @@ bool FillWaits::Follow(Connection& connection) {
   }
   Watch(fills.until_ns);
   return HasFurtherInput(connection) && !connection.congested();
+}
+
+bool FillWaits::ReleaseLeases(Connection& connection, const Services& services) {
+  Session& session = connection.session();
+  std::deque<FillSession::Lease> leases = std::exchange(session.fills->leases, {});
+  if (connection.killed() || HasCommandUnderWay(connection) || IsBlocked(session) ||
+      session.transaction != nullptr || !services.MayUse(kFeatureFillWords))
+    return false;
+  const Command& release = *services.process->commands->FindFull("pool|release");
+  const int64_t now_ms = services.process->clock->WallMs();
+  Buffer requests;
+  for (const FillSession::Lease& lease : leases) {
+    if (lease.until_ms < now_ms || lease.db != session.db || lease.key.empty()) continue;
+    const std::string number = std::to_string(lease.number);
+    const std::array<std::string_view, 4> argv = {"POOL", "RELEASE", lease.key, number};
+    AclCall call(release, argv, session.db);
+    if (MayDoEverything(session) || session.user->Check(call).allowed())
+      AppendRequest(&requests, argv);
+  }
+  if (requests.empty()) return false;
+  connection.EndWith(requests.view());
+  return true;
 }
 
 void FillWaits::Leave(Connection& connection) {

@@ -31,6 +31,9 @@ class FillWaits {
   // It has been served. Returns true if it must be served again at once.
   bool Follow(Connection& connection);
   void Forget(Connection& connection) { Leave(connection); }
+  // It is about to be closed, so it fills no key. Returns true if it must be served once more, to run POOL
+  // RELEASE for leases that others may be waiting for.
+  static bool ReleaseLeases(Connection& connection, const Services& services);
 
   // Returns what goes to the client of a reply from elsewhere that begins with kNotedReplyHead: nothing if
   // the read waits.

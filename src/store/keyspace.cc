@@ -264,7 +264,7 @@ void Keyspace::ForEach(DbIndex db, const std::function<void(const Entry&)>& visi
 void Keyspace::Flush(DbIndex db, FlushMode mode) {
   // This many items are freed before the command returns; more would stall the other clients.
   constexpr size_t kItemsAtOnce = 1000;
-  pools_.NoteAllCleared();
+  pools_.NoteAllCleared(db);
   if (Get(db) == nullptr) return;
   std::unique_ptr<Database> database = std::move(databases_[db.value()]);
   for (PartitionTable& table : database->tables) pools_.Leave(table);
@@ -301,8 +301,8 @@ void Keyspace::Swap(DbIndex a, DbIndex b) {
   const size_t needed = std::max(a.value(), b.value()) + size_t{1};
   if (databases_.size() < needed) databases_.resize(needed);
   std::swap(databases_[a.value()], databases_[b.value()]);
-  pools_.NoteAllCleared();
   for (const DbIndex db : {a, b}) {
+    pools_.NoteAllCleared(db);
     for (int i = 0; pools_.active() && Get(db) != nullptr && i < options_->partition_count; ++i) {
       const PartitionId partition(static_cast<uint16_t>(i));
       pools_.Leave(*TableOf(db, partition));

@@ -25,7 +25,7 @@ size_t KeyspacePartitions::database_count() const {
 
 PartitionData KeyspacePartitions::TakePartition(PartitionId partition) {
   TORC_CHECK(!keyspace_->usage_.is_writing(), "between commands");
-  keyspace_->pools_.NoteCleared(partition);
+  keyspace_->pools_.NoteCleared(std::nullopt, partition);
   PartitionData data;
   for (uint32_t i = 0; i <= keyspace_->databases_.size(); ++i) {
     const DbIndex db = i < keyspace_->databases_.size() ? DbIndex(i) : kSystemDb;
@@ -81,7 +81,7 @@ size_t KeyspacePartitions::KeyCount(DbIndex db, PartitionId partition) const {
 }
 
 void KeyspacePartitions::Flush(DbIndex db, PartitionId partition) {
-  keyspace_->pools_.NoteCleared(partition);
+  keyspace_->pools_.NoteCleared(db, partition);
   if (KeyCount(db, partition) == 0) return;
   Database& database = *keyspace_->Get(db);
   PartitionTable& table = database.tables[partition.value()];
@@ -95,7 +95,7 @@ void KeyspacePartitions::Flush(DbIndex db, PartitionId partition) {
 }
 
 void KeyspacePartitions::Swap(DbIndex a, DbIndex b, PartitionId partition) {
-  keyspace_->pools_.NoteCleared(partition);
+  for (const DbIndex db : {a, b}) keyspace_->pools_.NoteCleared(db, partition);
   if (a == b || KeyCount(a, partition) + KeyCount(b, partition) == 0) return;
   for (const DbIndex db : {a, b}) {
     keyspace_->snapshot_.ShowAll(&keyspace_->GetOrMake(db).tables[partition.value()]);

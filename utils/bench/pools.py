@@ -88,7 +88,7 @@ def fills(ours: str, peer: str) -> None:
     print("| fills ÷ expiries | the peer | one server | cluster | cluster, the key's leader killed |")
     for name in READERS:
         key = ":1:page" if name == "Django" else "page"
-        rule = "pool cache db 1 fill-wait 1000" + (" grace 10" if name.endswith("grace") else "")
+        rule = "pool cache db 1 fill-wait 1000" + (" grace 10" if name.endswith("grace") else " expire-early 50" * (name == "Rails"))
         cells = []
         for setup, kills in ((single(peer), False), (single(ours, rule), False), (web_cluster(ours, key, rule), False),
                              (web_cluster(ours, key, rule), True)):

@@ -14,6 +14,7 @@
 #include "command/dispatch/dispatcher.h"
 #include "command/observers/monitors.h"
 #include "command/observers/tracking.h"
+#include "command/pool/pool_writes.h"
 #include "command/tier/readiness.h"
 #include "resp/errors.h"
 
@@ -92,6 +93,8 @@ template <bool kCalm>
       !command.Has(kAdmin)) [[unlikely]] {
     FeedMonitors(context);
   }
+  if (changes_.changes == 0 && command.Has(kWrite)) [[unlikely]]
+    NoteWriteInVain(context);
   if (changes_.changes == 0 && changes_.events.empty()) {
     changes_.ForgetReplays();
   } else {

@@ -36,18 +36,20 @@ const Entry* FillRead::MissInPool(const KeyRef& key) {
   const FillLeases::Miss miss = pools.fills()->NoteMiss(context_.session.db, key, *pool.rule);
   if (miss.verdict == kLeased) {
     ++pool.stats.fill_leases;
-    if (pool.rule->fill_wait_ms != 0 && note_.taken.size() < kRememberedLeasesMax)
-      note_.taken.push_back(miss.lease);
+    if (miss.awaited_ms == 0 || note_.taken.size() == kRememberedLeasesMax) return nullptr;
+    note_.taken.push_back(miss.lease);
+    leased_keys_.push_back(key.text);
+    note_.wait_ms = std::max(note_.wait_ms, miss.awaited_ms);
   } else if (miss.verdict == kInGrace && context_.session.tracking == nullptr) {
     // A client that keeps copies would never hear of the end of the grace.
     --pool.stats.misses;
     ++pool.stats.grace_hits;
     return miss.expired;
-  } else if (miss.verdict != kUnfilled && pool.rule->fill_wait_ms != 0) {
+  } else if (miss.awaited_ms != 0) {
     --pool.stats.misses;
     ++pool.stats.fill_waits;
     note_.awaited = miss.lease;
-    note_.wait_ms = pool.rule->fill_wait_ms;
+    note_.wait_ms = std::max(note_.wait_ms, miss.awaited_ms);
   }
   return nullptr;
 }
@@ -56,7 +58,7 @@ void FillRead::PassOnNote() {
   if (context_.reply.is_over_limit()) return;
   Session& session = context_.session;
   Buffer& out = *context_.reply.out();
-  std::vector<std::string_view> args;
+  std::vector<std::string_view> args = leased_keys_;
   if (note_.taken.empty()) {
     args.assign(context_.argv.begin(), context_.argv.end());
     if (!context_.command.hidden()) args[0] = context_.command.called;
@@ -100,14 +102,17 @@ bool TakeFillNote(Session& client, const FillNote& note, std::span<const std::st
   if (note.awaited == 0 && note.taken.empty()) return false;
   if (client.fills == nullptr) client.fills = std::make_unique<FillSession>();
   FillSession& fills = *client.fills;
-  for (const uint64_t lease : note.taken) {
+  for (size_t i = 0; i < note.taken.size(); ++i) {
     if (fills.leases.size() == kRememberedLeasesMax) fills.leases.pop_front();
-    fills.leases.push_back(lease);
+    fills.leases.push_back({.number = note.taken[i],
+                            .db = client.db,
+                            .key = std::string(i < args.size() ? args[i] : ""),
+                            .until_ms = client.last_used_unix_ms + note.wait_ms});
     fills.leased_at_bytes = client.bytes_in;
   }
   if (!note.taken.empty() || args.empty() || fills.is_overdue || fills.withholds_reply() ||
       fills.leased_at_bytes == client.bytes_in || client.reply_mode != ReplyMode::kOn ||
-      std::ranges::count(fills.leases, note.awaited) > 0)
+      std::ranges::count(fills.leases, note.awaited, &FillSession::Lease::number) > 0)
     return false;
   fills.awaited = note.awaited;
   fills.wait_ms = note.wait_ms;

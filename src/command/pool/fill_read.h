@@ -34,6 +34,7 @@ class FillRead {
   CommandContext& context_;
   size_t reply_from_;
   FillNote note_;
+  std::vector<std::string_view> leased_keys_;  // those of note_.taken
 };
 
 // --- At the client's shard
@@ -41,7 +42,7 @@ class FillRead {
 // A reply from another shard or node that carries a note.
 struct NotedReply {
   FillNote note;
-  std::vector<std::string_view> args;  // of the read, if the note awaits a lease
+  std::vector<std::string_view> args;  // the keys of the taken leases; without any, the read
   std::string_view reply;
 };
 // No command replies -0, so no other reply begins like this.
@@ -50,7 +51,7 @@ inline constexpr std::string_view kNotedReplyHead = "*4\r\n:-0\r\n";
 std::optional<NotedReply> ParseNotedReply(std::string_view reply);
 
 // Remembers the leases that the client has taken. If its read may wait for another's, remembers that too,
-// and returns true: the caller then chooses the state.
+// and returns true: the caller then chooses the state. `args` are those of NotedReply.
 bool TakeFillNote(Session& client, const FillNote& note, std::span<const std::string_view> args);
 
 }  // namespace torc

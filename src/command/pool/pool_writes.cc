@@ -35,6 +35,21 @@ bool MakeRoomInOwnPool(const Services& services, DbIndex db, const Command& comm
                                        bytes);
 }
 
+void NoteWriteInVain(CommandContext& context) {
+  const DbIndex db = context.session.db;
+  if (context.services.keyspace->pools().fills() == nullptr) return;
+  for (const KeyArgument& argument :
+       KeysOf(context.command, context.argv).value_or(std::vector<KeyArgument>())) {
+    if ((argument.use & kKeyReadOnly) != 0) continue;
+    const KeyRef key = context.Key(context.argv[argument.position]);
+    Keyspace& owner = context.Owner(key);
+    FillLeases* const leases = owner.pools().fills();
+    if (leases != nullptr && owner.pools().Of(db, key.text).rule->heeds_deletions() &&
+        !PeekInMemory(owner, db, key))
+      leases->NoteDeleted(db, key);
+  }
+}
+
 int64_t DeadlineInPool(CommandContext& context, const KeyRef& key, int64_t expiry_ms) {
   KeyspacePools& pools = context.Owner(key).pools();
   if (!pools.sets_deadlines() || context.session.internal) return expiry_ms;
@@ -45,7 +60,7 @@ int64_t DeadlineInPool(CommandContext& context, const KeyRef& key, int64_t expir
     const int64_t latest_ms = now_ms + rule.ttl_s_max * 1000;
     expiry_ms = expiry_ms == Entry::kNoExpiry ? latest_ms : std::min(expiry_ms, latest_ms);
   }
-  FillLeases* const leases = rule.leases_fills() ? pools.fills() : nullptr;
+  FillLeases* const leases = rule.changes_fills() ? pools.fills() : nullptr;
   return leases == nullptr ? expiry_ms
                            : leases->DeadlineOfFill(context.session.db, key, rule, expiry_ms);
 }

@@ -15,6 +15,10 @@ std::string RefusalOfFullPool(const Services& services, DbIndex db, const Comman
 // keys of its own pool: true if they have made room for it.
 bool MakeRoomInOwnPool(const Services& services, DbIndex db, const Command& command, Argv argv);
 
+// The write has changed nothing. A key that it found missing may be one that it would have removed or
+// replaced, as with DELEX, EXPIRE 0 or SET XX, so its value in grace goes.
+void NoteWriteInVain(CommandContext& context);
+
 // Whether DeadlineInPool may change anything.
 inline bool PoolsSetDeadlines(const CommandContext& context) {
   return context.services.keyspace->pools().sets_deadlines() && !context.session.internal;

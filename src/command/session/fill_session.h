@@ -8,17 +8,25 @@
 #include <string>
 #include <vector>
 
+#include "base/ids.h"
+
 namespace torc {
 
 // What one read has found out about fills. Leases have numbers, which are never 0.
 struct FillNote {
-  uint64_t awaited = 0;  // a lease of somebody on a key that it has missed
-  int64_t wait_ms = 0;   // that key's fill-wait
-  std::vector<uint64_t> taken{};
+  uint64_t awaited = 0;           // a lease of somebody on a key that it has missed
+  int64_t wait_ms = 0;            // how much longer it is waited for; without one, the taken ones
+  std::vector<uint64_t> taken{};  // those that others wait for
 };
 
 struct FillSession {
-  std::deque<uint64_t> leases;            // the latest that it has taken
+  struct Lease {
+    uint64_t number = 0;
+    DbIndex db;
+    std::string key;       // empty if the note did not name it
+    int64_t until_ms = 0;  // Unix time
+  };
+  std::deque<Lease> leases;               // the latest that it has taken
   uint64_t leased_at_bytes = UINT64_MAX;  // Session::bytes_in when it took the last
 
   // The last read that would wait for a fill.

@@ -82,6 +82,7 @@ void Flushall(CommandContext& context, ArgCursor args) {
   if (!mode) return;
   size_t count = 0;
   for (Keyspace* keyspace : context.AllKeyspaces()) {
+    keyspace->pools().NoteAllCleared();  // an empty database may have values in their grace
     for (const DbIndex db : keyspace->NonEmptyDatabases()) {
       count += keyspace->KeyCount(db);
       keyspace->Flush(db, *mode);

@@ -48,15 +48,20 @@ MatchDeletion::MatchDeletion(const Services& services, const Session& client, Ar
     ChoosePool(services, client, argv[2]);
   }
   if (is_over()) return;
-  invalidates_fills_ = pools_ != nullptr && services.MayUse(kFeaturePools) &&
-                       (pool_ ? pools_->rules()[*pool_].leases_fills()
-                              : std::ranges::any_of(pools_->rules(), &PoolRule::leases_fills));
-  if (invalidates_fills_) {
-    command_ = invalidate_;
-    args_ = {"POOL", "INVALIDATE"};
-  } else {
+  const auto is_concerned = [this](const PoolRule& rule) {
+    const bool is_default = rule.prefixes.empty();
+    return rule.heeds_deletions() && (is_default || (rule.db >= db_ && rule.db <= last_db_));
+  };
+  if (pools_ == nullptr || !services.MayUse(kFeaturePools) ||
+      std::ranges::none_of(pools_->rules(), is_concerned)) {
     ChooseNext(client);
+    return;
   }
+  invalidation_ = {"POOL", "INVALIDATE"};
+  if (db_ == last_db_ && services.MayUse(kFeatureFillWords))
+    invalidation_.insert(invalidation_.end(), {std::to_string(db_.value()), pattern_});
+  command_ = invalidate_;
+  args_ = invalidation_;
 }
 
 void MatchDeletion::ChoosePool(const Services& services, const Session& client,
@@ -153,9 +158,9 @@ void MatchDeletion::ChooseNext(const Session& client) {
   if (cursor_.has_value()) {
     command_ = scan_;
     args_ = {"SCAN", *cursor_, "MATCH", pattern_, "COUNT", std::to_string(kPageKeysGoal)};
-  } else if (std::exchange(invalidates_fills_, false)) {
+  } else if (!invalidation_.empty()) {
     command_ = invalidate_;
-    args_ = {"POOL", "INVALIDATE"};
+    args_ = std::exchange(invalidation_, {});
   } else if (has_left_keys_) {
     reply_ =
         EncodedError("NOPERM" + RemovedText() + ". Others match that this user may not delete");

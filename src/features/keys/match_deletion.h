@@ -51,7 +51,7 @@ class MatchDeletion final : public UnfinishedCommand {
   std::optional<PoolId> pool_;              // nothing: it deletes from all
   // Fills of keys that do not exist, and values in their grace, are found by no SCAN. They are
   // invalidated before the first call, and after the last.
-  bool invalidates_fills_ = false;
+  std::vector<std::string> invalidation_;  // the first and the last step; empty: none is left
   int partition_count_;
   DbIndex db_;
   DbIndex last_db_;

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/cluster_version.h"
+#include "base/text.h"
 #include "command/acl/access.h"
 #include "command/cluster/cluster_interface.h"
 #include "command/context.h"
@@ -12,6 +13,7 @@
 #include "command/pool/workload_replies.h"
 #include "command/value_type.h"
 #include "resp/errors.h"
+#include "store/pool/fill_leases.h"
 
 namespace torc {
 namespace {
@@ -65,6 +67,7 @@ void PassOnPools(CommandContext& context) {
 void PoolSet(CommandContext& context, ArgCursor args) {
   StatusOr<PoolRule> rule = ParsePoolRule(args.Rest());
   if (!rule.ok()) return context.reply.Error("ERR " + rule.status().message());
+  if (rule->changes_fills() && RefuseUntilUpgraded(context, kFeatureFillWords)) return;
   if (!MayChangePools(context)) return;
   const ProcessServices& process = *context.services.process;
   const Status set =
@@ -79,7 +82,8 @@ constexpr CommandSpec kPoolSet = With(
     PoolSub("set", AtLeast(3), kWrite,
             "name [DB database] [PREFIX prefix [PREFIX prefix ...]] [POLICY policy] [MIN floor] "
             "[MAX ceiling] "
-            "[TTL seconds] [MAX-TTL max-seconds] [FILL-WAIT milliseconds] [GRACE grace-seconds]",
+            "[TTL seconds] [MAX-TTL max-seconds] [FILL-WAIT milliseconds] [GRACE grace-seconds] "
+            "[STALE-TTL stale-milliseconds] [EXPIRE-EARLY early-milliseconds]",
             "Adds a pool's rule, or replaces it."));
 
 void PoolDel(CommandContext& context, ArgCursor args) {
@@ -121,15 +125,44 @@ constexpr CommandSpec kPoolLoad =
     With(Fanout::kChangePools, PoolSub("load", Exactly(3), kWrite | kSystemCommand, "rules",
                                        "Replaces all rules, as logs and replicas do."));
 
-void PoolInvalidate(CommandContext& context, ArgCursor /*args*/) {
-  for (Keyspace* keyspace : context.AllKeyspaces()) keyspace->pools().NoteAllCleared();
+void PoolInvalidate(CommandContext& context, ArgCursor args) {
+  if (args.remaining() == 0) {
+    for (Keyspace* keyspace : context.AllKeyspaces()) keyspace->pools().NoteAllCleared();
+    return context.reply.Ok();
+  }
+  const std::optional<uint64_t> db = ParseUint64(args.Next());
+  const std::string_view pattern = args.Next();
+  if (!args.Done(context.reply)) return;
+  if (!db || *db > UINT16_MAX) return context.reply.Error(errors::kDbIndexOutOfRange);
+  for (Keyspace* keyspace : context.AllKeyspaces()) {
+    if (FillLeases* const leases = keyspace->pools().fills())
+      leases->NoteDeletedMatching(DbIndex(static_cast<uint32_t>(*db)), pattern);
+  }
   context.reply.Ok();
 }
 
 constexpr CommandSpec kPoolInvalidate = With(
     Fanout::kReachable,
-    PoolSub("invalidate", Exactly(2), 0, {},
+    PoolSub("invalidate", AtLeast(2), 0, "[database pattern]",
             "Drops the values that are in their grace, and takes the fills under way for stale."));
+
+void PoolRelease(CommandContext& context, ArgCursor args) {
+  const KeyRef key = context.Key(args.Next());
+  if (FillLeases* const leases = context.Owner(key).pools().fills())
+    leases->Release(context.session.db, key, ParseUint64(args.Next()).value_or(0));
+  context.reply.Ok();
+}
+
+constexpr CommandSpec kPoolRelease = {
+    .name = "release",
+    .parent = "pool",
+    .arity = Exactly(4),
+    .since = "8.0.0",
+    .flags = kReadonly | kFast | kNoScript | kSkipMonitor | kSystemCommand,
+    .keys = {OneKey(2, kKeyReadOnly)},
+    .syntax = "key lease",
+    .complexity = "O(1)",
+    .summary = "Ends the lease of a reader that has disconnected without filling the key."};
 
 void PoolWorkload(CommandContext& context, ArgCursor /*args*/) {
   ReplyOfWorkload(ReportWorkload(context.services, PrefixesWantedBy(context.command)),
@@ -187,6 +220,7 @@ void RegisterPoolCommands(CommandRegistry& registry) {
   registry.Add(kPoolList, PoolList);
   registry.Add(kPoolLoad, PoolLoad);
   registry.Add(kPoolInvalidate, PoolInvalidate);
+  registry.Add(kPoolRelease, PoolRelease);
   registry.Add(kPoolCurve, PoolWorkload);
   registry.Add(kPoolStats, PoolWorkload);
   registry.Add(kPoolPrefixes, PoolWorkload);

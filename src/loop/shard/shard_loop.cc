@@ -490,10 +490,10 @@ void ShardLoop::Finish(const Work& work) {
         !connection.forwarded.blocks && !IsBlocked(session) &&
         (has_more || awaits_disk || IsCoordinated(session) || session.replies.awaited() > 0 ||
          session.replies.held() || connection.waiting != Waiting::kNothing);
-    if (!goes_on || session.close_after_reply || connection.killed()) return Close(&connection);
+    if (!goes_on || session.close_after_reply || connection.killed()) return SeeOff(connection);
   }
   if (session.close_after_reply && connection.drained() && !IsCoordinated(session))
-    return Close(&connection);
+    return SeeOff(connection);
   if (limits_.IsOverOutput(connection)) return Close(&connection);
   if (!held_.Watch(connection)) return Close(&connection);
   if (!connection.parser().idle()) [[unlikely]]
@@ -509,6 +509,12 @@ void ShardLoop::Finish(const Work& work) {
   Throttle(connection, waits && !connection.forwarded.blocks && !IsBlocked(session));
   if (has_more) return Ready(&connection);
   limits_.MakeRoomFor(connection);
+}
+
+void ShardLoop::SeeOff(Connection& connection) {
+  const bool goes_on = connection.session().fills != nullptr &&
+                       FillWaits::ReleaseLeases(connection, shard_->services());
+  goes_on ? Ready(&connection) : Close(&connection);
 }
 
 void ShardLoop::Close(Connection* connection) {

@@ -161,6 +161,8 @@ class ShardLoop final : public ConnectionOwner, public BusyHost {
   // Sends the replies of all connections just served.
   void SendReplies();
   void Finish(const Work& work);
+  // Closes a connection whose client has ended it.
+  void SeeOff(Connection& connection);
   void Close(Connection* connection);
 
   // --- Long commands: shard_loop_yield.cc

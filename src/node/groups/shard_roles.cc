@@ -149,6 +149,7 @@ void ShardRoles::FlushForOther(PartitionId partition, Term term, UnitNumber numb
                          db.value_or(DbIndex()).value() < state_->parts.options->command.databases;
   if (state_->locks.Has(partition)) KeyLeases::Suspend(*state_);
   if (may_flush) {
+    keyspace.pools().NoteCleared(db, partition);
     for (const DbIndex flushed : db ? std::vector{*db} : keyspace.NonEmptyDatabases()) {
       keyspace.partitions().Flush(flushed, partition);
     }

@@ -79,7 +79,7 @@ void KeyspacePools::SetTable(std::shared_ptr<const PoolTable> table) {
     pool.rule = &rule;
     if (former) pool.stats = pools_before[*former].stats;
     leases_fills |= rule.leases_fills();
-    sets_deadlines_ |= rule.leases_fills() || rule.ttl_s != 0 || rule.ttl_s_max != 0;
+    sets_deadlines_ |= rule.changes_fills() || rule.ttl_s != 0 || rule.ttl_s_max != 0;
   }
   if (!leases_fills || !may_lease_fills_ || is_stand_in()) {
     fills_.reset();
@@ -149,19 +149,19 @@ void KeyspacePools::ForgoFills() {
 void KeyspacePools::NoteExpiring(DbIndex db, PartitionId partition, const Entry& entry) {
   if (fills_ == nullptr || entry.type() != ValueType::kString) return;
   const PoolRule& rule = *Of(db, entry.key()).rule;
-  if (rule.grace_s != 0)
-    fills_->KeepInGrace(db, {entry.key(), keyspace_->HashOf(entry.key()), partition}, entry, rule);
+  if (rule.leases_fills())
+    fills_->NoteExpiring(db, {entry.key(), keyspace_->HashOf(entry.key()), partition}, entry, rule);
 }
 
-void KeyspacePools::NoteCleared(PartitionId partition) {
+void KeyspacePools::NoteCleared(std::optional<DbIndex> db, PartitionId partition) {
   workload_.NoteCleared();
-  if (FillLeases* const leases = fills()) leases->NoteCleared(partition);
+  if (FillLeases* const leases = fills()) leases->NoteCleared(db, partition);
 }
 
-void KeyspacePools::NoteAllCleared() {
+void KeyspacePools::NoteAllCleared(std::optional<DbIndex> db) {
   workload_.NoteCleared();
   for (int i = 0; fills() != nullptr && i < keyspace_->options().partition_count; ++i)
-    NoteCleared(PartitionId(static_cast<uint16_t>(i)));
+    NoteCleared(db, PartitionId(static_cast<uint16_t>(i)));
 }
 
 void KeyspacePools::MoveStats(KeyspacePools* to) {
@@ -233,7 +233,7 @@ void KeyspacePools::NoteArrival(const PoolCensus& census, PoolId id, const Entry
   const bool is_listed = rosters_->Has(id);
   if (!is_listed && (leases == nullptr || leases->empty())) return;
   const KeyRef key{entry.key(), keyspace_->HashOf(entry.key()), census.partition};
-  if (leases != nullptr) leases->NoteFilled(census.db, key);
+  if (leases != nullptr) leases->NoteFilled(census.db, key, *pools_[id].rule);
   if (is_listed) rosters_->Add(id, census.db, key, entry);
 }
 

@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string_view>
 #include <vector>
@@ -138,9 +139,9 @@ class KeyspacePools {
   // A table joins the keyspace, or leaves it. Call these whether or not there are rules.
   void Enter(DbIndex db, PartitionId partition, PartitionTable& table);
   void Leave(PartitionTable& table);
-  // Keys of the partition, or of any, are removed or replaced wholesale.
-  void NoteCleared(PartitionId partition);
-  void NoteAllCleared();
+  // Keys of the partition, or of any, are removed or replaced wholesale: in one database, or in all.
+  void NoteCleared(std::optional<DbIndex> db, PartitionId partition);
+  void NoteAllCleared(std::optional<DbIndex> db = std::nullopt);
 
   bool is_counted() const { return uncounted_tables_ == 0; }
   // Counts about so many of the keys that are not counted yet.

@@ -17,10 +17,13 @@ struct TimeWord {
   int64_t max;
 };
 
-constexpr TimeWord kTimeWords[] = {{"ttl", &PoolRule::ttl_s, "seconds", INT32_MAX},
-                                   {"max-ttl", &PoolRule::ttl_s_max, "seconds", INT32_MAX},
-                                   {"fill-wait", &PoolRule::fill_wait_ms, "milliseconds", 60'000},
-                                   {"grace", &PoolRule::grace_s, "seconds", 86'400}};
+constexpr TimeWord kTimeWords[] = {
+    {"ttl", &PoolRule::ttl_s, "seconds", INT32_MAX},
+    {"max-ttl", &PoolRule::ttl_s_max, "seconds", INT32_MAX},
+    {"fill-wait", &PoolRule::fill_wait_ms, "milliseconds", 60'000},
+    {"grace", &PoolRule::grace_s, "seconds", 86'400},
+    {"stale-ttl", &PoolRule::stale_ttl_ms, "milliseconds", 60'000},
+    {"expire-early", &PoolRule::expire_early_ms, "milliseconds", 60'000}};
 
 bool IsPoolName(std::string_view name) {
   constexpr size_t kBytesMax = 64;
@@ -75,9 +78,9 @@ Status ParseOption(const std::string& word, std::string_view value, PoolRule* ru
   }
   const auto* const time = std::ranges::find(kTimeWords, word, &TimeWord::name);
   if (time == std::end(kTimeWords)) {
-    return Status::InvalidArgument(
-        "'" + ShownData(word) +
-        "' is not one of db, prefix, policy, min, max, ttl, max-ttl, fill-wait and grace");
+    return Status::InvalidArgument("'" + ShownData(word) +
+                                   "' is not one of db, prefix, policy, min, max, ttl, max-ttl, "
+                                   "fill-wait, grace, stale-ttl and expire-early");
   }
   if (number < 0 || number > time->max) {
     return Status::InvalidArgument(word + " takes 0 to " + std::to_string(time->max) + " " +

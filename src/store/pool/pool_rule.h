@@ -50,8 +50,14 @@ struct PoolRule {
   int64_t ttl_s_max = 0;
   int64_t fill_wait_ms = 0;
   int64_t grace_s = 0;
+  int64_t stale_ttl_ms = 0;
+  int64_t expire_early_ms = 0;
 
-  bool leases_fills() const { return fill_wait_ms != 0 || grace_s != 0; }
+  bool leases_fills() const { return fill_wait_ms != 0 || heeds_deletions() || changes_fills(); }
+  // Whether the deletion of a key that is missing has an effect.
+  bool heeds_deletions() const { return grace_s != 0 || stale_ttl_ms != 0; }
+  // Whether a value that is set after a miss may get another deadline than its client gave it.
+  bool changes_fills() const { return stale_ttl_ms != 0 || expire_early_ms != 0; }
   // How long a reader has to fill a key that it has missed.
   int64_t lease_ms() const {
     constexpr int64_t kWithoutWaitMs = 1000;

@@ -66,9 +66,58 @@ TEST_CASE("POOL FLUSH leaves keys of longer prefixes, and reads no prefix as a p
   CHECK(engine.Ask("EXISTS [a]?keep1").integer == 1);
 }
 
-TEST_CASE("a fill expires a little early, and no other value does") {
+TEST_CASE("with fill-wait and grace a write keeps its TTL, whatever was missed or deleted before") {
+  for (const char* between : {"PING", "DEL k", "FLUSHDB", "DELMATCH *", "POOL INVALIDATE"}) {
+    CAPTURE(between);
+    EngineHarness engine;
+    engine.Run("POOL SET default fill-wait 1000 grace 5");
+    engine.Run("GET k");
+    engine.Run(between);
+    engine.Run("SET k v PX 9000");
+    CHECK(engine.Run("PTTL k") == "9000");
+  }
+}
+
+TEST_CASE("stale-ttl shortens only the fills of keys that a deletion has covered") {
+  const std::pair<std::string, bool> deletions[] = {
+      {"DELMATCH k*", true}, {"DELMATCH x*", false}, {"FLUSHDB", true}, {"SWAPDB 2 3", false}};
+  for (const auto& [deletion, covers] : deletions) {
+    for (const std::string db : {"0", "1"}) {
+      INFO(deletion, " in database ", db);
+      EngineHarness engine;
+      engine.Run("POOL SET default stale-ttl 500");
+      for (const std::string& line : {std::string("GET k"), "SELECT " + db, deletion})
+        engine.Run(line);
+      engine.Run("SELECT 0");
+      engine.Run("SET k v PX 9000");
+      CHECK(engine.Run("PTTL k") == (covers && db == "0" ? "500" : "9000"));
+    }
+  }
+}
+
+TEST_CASE("a value in its grace goes with any write that would have removed or replaced it") {
+  for (const std::string write :
+       {"DEL k", "DELEX k", "EXPIRE k 0", "PEXPIREAT k 1", "GETEX k PXAT 1", "SET k new XX",
+        "SUNIONSTORE k none", "ZRANGESTORE k none 0 -1", "BITOP AND k none", "SORT none STORE k",
+        "RENAME k other", "MOVE k 1", "FLUSHALL", "SWAPDB 0 1", "DELMATCH k*", "DEL other",
+        "DELMATCH other*", "SUNIONSTORE other k"}) {
+    CAPTURE(write);
+    EngineHarness engine;
+    engine.Run("POOL SET default grace 30");
+    engine.Run("SET k old PX 20");
+    engine.AdvanceMs(100);
+    REQUIRE(engine.Run("GET k") == "(nil)");
+    engine.Run(write);
+    engine.Run("GET k");
+    const bool spares_it = write.starts_with("SUNIONSTORE other") ||
+                           (write.starts_with("DEL") && write.find("other") != std::string::npos);
+    CHECK(engine.Ask("GET k").text == (spares_it ? "old" : ""));
+  }
+}
+
+TEST_CASE("with expire-early a fill expires a little early, and no other value does") {
   EngineHarness engine;
-  engine.Run("POOL SET default fill-wait 1000");
+  engine.Run("POOL SET default fill-wait 1000 expire-early 50");
   for (const char* key : {"long", "short", "lock", "lasting"}) engine.RunArgs({"GET", key});
   for (const char* words :
        {"long v PX 9000", "short v PX 160", "lock v NX PX 9000", "lasting v", "unread v PX 9000"})
@@ -80,11 +129,11 @@ TEST_CASE("a fill expires a little early, and no other value does") {
   CHECK(engine.Run("PTTL unread") == "9000");
 }
 
-TEST_CASE("a fill lives for one lease if the key was deleted meanwhile, also through an index") {
+TEST_CASE("a fill lives for stale-ttl if the key was deleted meanwhile, also through an index") {
   for (const std::string command : {"DEL k", "FT.DEL i k", "FT.DROPINDEX i DD", "FT.DROPINDEX i"}) {
     CAPTURE(command);
     EngineHarness engine;
-    engine.Run("POOL SET default fill-wait 1000");
+    engine.Run("POOL SET default stale-ttl 1000 expire-early 50");
     REQUIRE(engine.Run("FT.CREATE i SCHEMA t TEXT") == "OK");
     engine.Run("GET k");
     engine.Run("HSET k t word");
