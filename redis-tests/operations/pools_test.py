@@ -193,6 +193,34 @@ class Pools(PoolCase):
                 self.assertEqual(rules_of(self.link(node.port)),
                                  ["a prefix a: ttl 2", "b prefix b: ttl 3", 'odd prefix \0 "\n', "renamed prefix c:"])
 
+    def test_a_rule_goes_with_its_line_unless_a_command_has_changed_it(self):
+        for keeps, save in (("appendonly yes", "PING"), ("appendonly no", "SAVE")):
+            with self.subTest(keeps):
+                node = self.single(keeps, "pool a prefix a: ttl 1", "pool b prefix b: ttl 1")
+                node.ask("POOL", "SET", "b", "prefix", "b:", "ttl", 2)
+                node.ask(save)
+                node.kill()
+                self.set_lines(node, keeps)
+                node.start()
+                self.assertEqual(rules_of(self.link(node.port)), ["b prefix b: ttl 2"])
+
+    def test_in_a_cluster_a_rule_goes_with_the_last_node_that_has_its_line(self):
+        self.start_cluster()
+        nodes = self.cluster.nodes
+
+        def restart(node, *options):
+            node.kill()
+            node.options = [*usual[node.port], *options]
+            node.start()
+            self.cluster.wait_ok()
+
+        usual = {node.port: list(node.options) for node in nodes}
+        # Each start adds a further rule, which shows when the node has shared its lines.
+        for number, (node, has_line) in enumerate(((nodes[0], True), (nodes[1], True), (nodes[0], False), (nodes[1], False))):
+            restart(node, "--pool", f"mark{number}", "db", str(number + 2), *(("--pool", "cache", "db", "1") if has_line else ()))
+            self.until(lambda: f"mark{number} db {number + 2}" in rules_of(nodes[2]))
+            self.assertEqual("cache db 1" in rules_of(nodes[2]), number < 3)
+
     def test_rules_are_the_clusters(self):
         ports = self.start_cluster("pool a prefix a: ttl 1", "pool b prefix b: ttl 1")
         nodes = self.cluster.nodes

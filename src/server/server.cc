@@ -459,6 +459,11 @@ void Server::LogStart() {
 }
 
 void Server::LogReady() {
+  // A replica has its primary's rules.
+  if (cluster_ == nullptr && replication_options_.primary_host.empty()) {
+    engine_options_.pools.HoldLines(options_.working_directory, {});
+    FollowPoolRules(shard_->services());
+  }
   serving_ = true;
   tier_.NoteLoaded();
   AllowHugePages(false);

@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/config_words.h"
+#include "base/log.h"
 #include "command/cluster/cluster_interface.h"
 #include "command/services.h"
 
@@ -15,6 +16,7 @@ namespace {
 // The first word of each line of a saved text.
 constexpr std::string_view kHeldRule = "pool";
 constexpr std::string_view kTakenUpRule = "file";
+constexpr std::string_view kHolder = "holder";
 
 StatusOr<PoolRule> ParseRuleWords(std::span<const std::string> words) {
   return ParsePoolRule(std::vector<std::string_view>(words.begin(), words.end()));
@@ -97,15 +99,48 @@ std::string PoolRules::Save() const {
       text += '\n';
     }
   }
+  auto holders = holders_;
+  holders.erase(own_holder_);
+  for (const auto& [name, rule] : of_file_) {
+    if (!own_holder_.empty()) holders[own_holder_].insert(name);
+  }
+  for (const auto& [holder, names] : holders) {
+    text += std::string(kHolder) + " " + QuoteConfigWordIfNeeded(holder);
+    for (const std::string& name : names) text += " " + name;
+    text += '\n';
+  }
   return text;
+}
+
+void PoolRules::HoldLines(const std::string& holder, std::span<const std::string> others) {
+  own_holder_ = holder;
+  const std::set<std::string> former = holders_[holder];
+  std::erase_if(holders_, [&](const auto& held) {
+    return held.first == holder || std::ranges::count(others, held.first) == 0;
+  });
+  for (const std::string& name : former) {
+    const auto has_line = [&](const auto& held) { return held.second.contains(name); };
+    if (of_file_.contains(name) || std::ranges::any_of(holders_, has_line)) continue;
+    const auto line = taken_up_.extract(name);
+    const auto rule = rules_.find(name);
+    if (line.empty() || rule == rules_.end() || rule->second != line.mapped()) continue;
+    Log(LogLevel::kNotice, "The pool %s is removed, since its line has left the configuration",
+        name.c_str());
+    Remove(name);
+  }
 }
 
 Status PoolRules::Load(std::string_view text, FileLines lines) {
   ByName rules;
   ByName taken_up;
+  decltype(holders_) holders;
   for (const std::string_view line : SplitConfigLines(text)) {
     const auto words = SplitConfigLine(line);
     if (words && words->empty()) continue;
+    if (words && words->size() > 2 && words->front() == kHolder) {
+      holders[(*words)[1]].insert(words->begin() + 2, words->end());
+      continue;
+    }
     if (!words || (words->front() != kHeldRule && words->front() != kTakenUpRule))
       return Status::InvalidArgument("the saved rules of pools cannot be read");
     const StatusOr<PoolRule> rule = ParseRuleWords(std::span(*words).subspan(1));
@@ -123,6 +158,7 @@ Status PoolRules::Load(std::string_view text, FileLines lines) {
   }
   TORC_RETURN_IF_ERROR(Adopt(std::move(rules)));
   taken_up_ = std::move(taken_up);
+  holders_ = std::move(holders);
   return Status::Ok();
 }
 

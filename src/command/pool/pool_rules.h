@@ -4,16 +4,19 @@
 //
 // The saved text has the rules that hold, and the `pool` lines that a config file had when they were last
 // taken up. So a start can tell an edited line, which wins, from one that POOL SET or POOL DEL has replaced
-// since. A missing line removes no rule: a node with an incomplete file would expose keys to eviction.
+// since. It also says whose file has which lines, so a rule goes when its line is gone from the last of them.
+// A server that never had the line, such as a new node or one that loads a backup, removes no rule.
 
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "store/database.h"
 #include "store/pool/pool_table.h"
@@ -53,6 +56,10 @@ class PoolRules {
   enum class FileLines : bool { kApply, kIgnore };
   Status Load(std::string_view text, FileLines lines);
   bool has_file_lines() const { return !of_file_.empty(); }
+  bool knows_of_lines() const { return has_file_lines() || !holders_.empty(); }
+  // Call it when the saved rules are loaded. From now on this process is the `holder` of its file's lines.
+  // Removes the rules whose lines it had before, unless POOL SET has changed them or one of `others` has them.
+  void HoldLines(const std::string& holder, std::span<const std::string> others);
 
  private:
   Status Adopt(ByName rules);
@@ -62,6 +69,9 @@ class PoolRules {
   ByName rules_;
   ByName of_file_;
   ByName taken_up_;  // lines of any process's file
+  // The names in each process's lines: by its folder, or in a cluster by its address.
+  std::map<std::string, std::set<std::string>> holders_;
+  std::string own_holder_;  // empty before HoldLines
 };
 
 // Makes all shards, which are borrowed, follow the rules at once.

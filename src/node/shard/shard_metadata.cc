@@ -101,13 +101,30 @@ void ShardMetadata::FollowPools(std::string_view text) {
 }
 
 void ShardMetadata::SharePoolLines(MonoUs now) {
-  const PoolRules& pools = state_->parts.options->pools;
-  if (has_shared_pool_lines_ || !pools.has_file_lines()) [[likely]]
+  if (has_shared_pool_lines_ || is_sharing_pool_lines_ ||
+      !state_->parts.options->pools.knows_of_lines()) [[likely]]
     return;
   const ClusterMap& map = state_->map();
-  if (pool_lines_change_ || !map.founded || !map.Has(kFeaturePools) ||
+  if (pool_lines_change_ || !map.founded || !map.Has(kFeatureFillWords) ||
       state_->metadata_hold.Want(now) != MetadataHold::Answer::kHeld)
     return;
+  is_sharing_pool_lines_ = true;
+  state_->parts.run_alone([this] { ShareHeldPoolLines(); });
+}
+
+void ShardMetadata::ShareHeldPoolLines() {
+  is_sharing_pool_lines_ = false;
+  if (state_->metadata_hold.Want(state_->now()) != MetadataHold::Answer::kHeld) return;
+  std::string own;
+  std::vector<std::string> others;
+  for (const ClusterNodeView& node : state_->map().nodes) {
+    const std::string address = node.host + ":" + std::to_string(node.bus_port);
+    if (node.myself) own = address;
+    if (node.status != "dead") others.push_back(address);
+  }
+  PoolRules& pools = *state_->services().process->pools;
+  pools.HoldLines(own, others);
+  FollowPoolRules(state_->services());
   std::string text = pools.Save();
   has_shared_pool_lines_ = text == cluster_pools_;
   if (has_shared_pool_lines_) return;

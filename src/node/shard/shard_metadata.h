@@ -50,6 +50,8 @@ class ShardMetadata {
   };
 
   void FollowPools(std::string_view text);
+  // The rest of SharePoolLines, with all shards borrowed.
+  void ShareHeldPoolLines();
 
   ShardState* state_;
   Peers<ShardMetadata> peers_{state_, this};
@@ -61,6 +63,7 @@ class ShardMetadata {
   std::map<std::string, MonoUs, std::less<>> followed_texts_;  // that other nodes changed recently
   std::string cluster_pools_;                                  // as last heard
   bool has_shared_pool_lines_ = false;
+  bool is_sharing_pool_lines_ = false;           // it waits for the other shards
   std::optional<UnitNumber> pool_lines_change_;  // while it is being committed
 };
 
