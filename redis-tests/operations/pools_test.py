@@ -72,6 +72,16 @@ class Pools(PoolCase):
         self.until(lambda: not is_refused("SET", "job:x", 1))
         self.assertEqual(link.call("GET", "other"), b"2")
 
+    def test_a_large_tag_that_every_fill_writes_to_is_not_evicted(self):
+        link = self.link(self.start_cluster("maxmemory 32mb", "pool default min 10%", "maxmemory-policy allkeys-s3fifo")[0])
+        pages = [f"{number:040d}:page" for number in range(20_000)]
+        link.call("ZADD", "tag", *(word for page in pages for word in (0, page)))
+        for start in range(0, len(pages), 50):
+            batch = pages[start:start + 50]
+            link.call("MGET", *pages[max(start - 300, 0):start + 1])
+            link.send(*(command for page in batch for command in (("ZADD", "tag", 0, page), ("SET", page, "v" * 12_000))))
+            self.assertEqual([link.read() for _ in range(2 * len(batch))], [0, "OK"] * len(batch))
+
     def test_a_full_pool_refuses_only_its_own_writes(self):
         rule = "pool jobs prefix job: max 1mb"
         for port in (self.single(rule).port, self.single("threads 3", rule).port, self.start_cluster(rule)[1]):

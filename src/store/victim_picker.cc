@@ -31,16 +31,23 @@ void VictimPicker::NoteInherited(PartitionId partition) {
   inherited_at_[partition.value()] = keyspace_->now();
 }
 
+// By its bytes alone, a large key would lose all its uses within one burst of evictions, however busy it is.
+// A collection cannot be filled again after a miss, as a string can, so it is spared more.
+uint64_t VictimPicker::WeightOf(const Entry& entry) const {
+  const uint64_t bytes = std::min<uint64_t>(keyspace_->usage().EntryBytes(entry), UINT32_MAX);
+  if (S3Fifo::Uses(entry.clock()) < 2) return bytes;
+  return std::min(bytes, entry.type() == ValueType::kString ? 4 * mean_bytes_ : mean_bytes_);
+}
+
 uint64_t VictimPicker::Score(EvictionPolicy policy, const SampledKey& key) const {
   const Entry& entry = *key.entry;
   if (policy == EvictionPolicy::kVolatileTtl) {
     return std::numeric_limits<uint64_t>::max() - static_cast<uint64_t>(entry.expiry_ms());
   }
   if (ClockKindOf(policy) == ClockKind::kS3Fifo) {
-    const KeyspacePools& pools = keyspace_->pools();
+    KeyspacePools& pools = keyspace_->pools();
     const PoolId pool = pools.active() ? pools.IdOf(key.db, entry.key()) : kDefaultPool;
-    return keyspace_->pools().s3_fifo().Age(entry.clock(), pool) *
-           std::min<uint64_t>(keyspace_->usage().EntryBytes(entry), UINT32_MAX);
+    return pools.s3_fifo().Age(entry.clock(), pool) * WeightOf(entry);
   }
   const AccessClock& clock = keyspace_->pools().ClockOf(key.db, entry.key());
   const uint64_t score = clock.Dispensability(entry);
@@ -236,6 +243,7 @@ std::optional<Victim> VictimPicker::PickByS3Fifo(const VictimScope& scope) {
   constexpr int kRoundsMax = 128;
   S3Fifo& s3_fifo = keyspace_->pools().s3_fifo();
   const double mean_bytes = MeanBytes(scope);
+  mean_bytes_ = static_cast<uint64_t>(mean_bytes);
   for (int round = 0; round < kRoundsMax; ++round) {
     if (const std::optional<PoolId> pool = PoolOfFullTrial(scope)) {
       if (const std::optional<Victim> victim = EndTrial(scope, *pool, mean_bytes))

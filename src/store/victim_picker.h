@@ -79,6 +79,8 @@ class VictimPicker {
   std::optional<Victim> PickAny(const VictimScope& scope);
   // Of the keys in the scope.
   double MeanBytes(const VictimScope& scope) const;
+  // What multiplies the age of a key under S3-FIFO.
+  uint64_t WeightOf(const Entry& entry) const;
   std::optional<Victim> PickByS3Fifo(const VictimScope& scope);
   // The pool whose oldest key on trial is due; nothing if the trial has room.
   std::optional<PoolId> PoolOfFullTrial(const VictimScope& scope);
@@ -92,6 +94,7 @@ class VictimPicker {
   // Where sizes differ, the best victims are few and large, and it takes more samples to find them. Their
   // number grows with the last victim's size, up to kSamplesMax: a large write costs more anyway.
   double samples_times_ = 1;
+  uint64_t mean_bytes_ = UINT32_MAX;  // of the keys that S3-FIFO last picked from
   std::vector<std::unique_ptr<Candidates>> candidates_;
   std::vector<UnixMs> inherited_at_;  // by partition
 };
