@@ -21,7 +21,7 @@ class AvailableTest(StandaloneTest):
     """Each node lacks a third of the keys. A write is at the leader when it is acknowledged."""
 
     lines = ("cluster-partitions 8", "cluster-copies 2", "cluster-balance no",
-             "cluster-available-prefix cart:", "cluster-available-removable yes")
+             "cluster-available-prefix cart:")
 
     def write(self, keys):
         self.assertEqual(self.a.call("MSET", *[word for key in keys for word in (key, key)]), "OK")
@@ -156,10 +156,7 @@ class Seen(AvailableTest):
         self.write(CARTS[:10])
         self.assertIn("available keys", str(self.transact(self.a, ("FLUSHALL",))))
         self.refused(self.a, "available key", "EVAL", "return redis.call('FLUSHALL')", 0)
-        self.configure("cluster-available-removable", "no")
-        self.assertEqual([self.a.call("FLUSHALL"), self.a.call("FLUSHALL")], ["OK", "OK"])
-        self.assertEqual(self.a.call("EXISTS", *CARTS[:10]), 10)
-        self.assertEqual(self.cluster.nodes[0].log().count("leave available keys alone"), 1)
+        self.assertEqual([self.a.call("FLUSHALL"), self.a.call("EXISTS", *CARTS[:10])], ["OK", 0])
 
 
 class Stalled(AvailableTest):

@@ -293,7 +293,6 @@ class Cut(ClusterTest):
         alone.call("SADD", keys[0], "meanwhile")
         self.until(lambda: sum(link.call("DBSIZE") for link in most) == len(keys), 30)
         for link in most:
-            link.call("CONFIG", "SET", "cluster-available-removable", "yes")
             link.call("FLUSHALL")
         self.together(2)
         for link in self.links:
@@ -310,7 +309,7 @@ class Cut(ClusterTest):
             alone.call("HSET", key, "meanwhile", 1)
         self.until(lambda: sum(link.call("DBSIZE") for link in most) == len(keys), 30)
         for node in self.cluster.nodes[:2]:
-            node.call("CONFIG", "SET", "cluster-available-removable", "yes", "maxmemory-policy", "allkeys-lru",
+            node.call("CONFIG", "SET", "maxmemory-policy", "allkeys-lru",
                       "maxmemory", int(node.figures("INFO")["used_memory"]) - (20 << 20))
         self.until(lambda: sum(most[0].call("EXISTS", key) for key in keys) < 90, 30)
         for node in self.cluster.nodes[:2]:

@@ -16,7 +16,7 @@ import sys
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 from standalone_cluster import StandaloneCluster, find_haproxy  # noqa: E402
 
-AVAILABLE = ("cluster-available-removable yes", "cluster-available-conditions yes", "write-copies all", "cluster-databases 16")
+AVAILABLE = ("cluster-available-conditions yes", "write-copies all", "cluster-databases 16")
 
 
 def make_available(cluster):

@@ -72,7 +72,7 @@ class DelayedFlush(PortCase):
         await_that(lambda: wire.ask(READ_ALL) == b"END\r\n" and wire.stats().get("curr_items") == "0", cluster.logs)
 
     def test_it_takes_available_keys_along_if_flushes_do(self):
-        cluster = MemcachedCluster(server_in_folder.SERVER, ("cluster-available-prefix cart:", "cluster-available-removable yes"))
+        cluster = MemcachedCluster(server_in_folder.SERVER, ("cluster-available-prefix cart:",))
         self.addCleanup(cluster.stop)
         cluster.start_placed()
         node = cluster.nodes[0]

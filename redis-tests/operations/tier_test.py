@@ -24,7 +24,7 @@ SERVER = "torc-server"
 MEMORY = 48 << 20
 SIZE = 20_000
 KEYS = range(6000)
-AVAILABLE = ("cluster-available-prefix key:", "cluster-available-removable yes")
+AVAILABLE = ("cluster-available-prefix key:",)
 BACKUP = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "utils", "backup")
 
 

@@ -185,7 +185,7 @@ class Features(unittest.TestCase):
 
     def test_a_cluster(self) -> None:
         cluster = StandaloneCluster(SERVER, lines=("cluster-partitions 16", "cluster-changes-memory 1mb", "rdbcompression no",
-                                                   "cluster-available-removable yes", "enable-debug-command yes"), threads=(1,))
+                                                   "enable-debug-command yes"), threads=(1,))
         self.addCleanup(cluster.stop)
         node, memcached_port = cluster.nodes[0], free_port()
         node.options += ["--memcached-port", str(memcached_port)]

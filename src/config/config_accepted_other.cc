@@ -25,6 +25,7 @@ constexpr AcceptedRow ReliedOnOther(AcceptedReason reason, std::string_view name
 }
 
 constexpr AcceptedRow kOtherRows[] = {
+    ReliedOnOther(kOlder, "cluster-available-removable", "yes"),
     Other(kCluster, "cluster-blacklist-ttl"),
     Other(kCluster, "cluster-bus-port-protected-mode"),
     Other(kCluster, "cluster-compatibility-sample-ratio"),

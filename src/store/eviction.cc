@@ -135,8 +135,10 @@ Eviction::Outcome Eviction::FreeOne() {
     if (freed == Spiller::Freed::kStalled || evicts_cold) return Outcome::kBehind;
   }
   if (suspended_ || !may_evict()) return Outcome::kFull;
-  const bool takes_others = others_ != nullptr && keyspace_->tier() == nullptr;
-  return (takes_others ? EvictEither() : EvictOne()) ? Outcome::kFits : Outcome::kFull;
+  if (others_ == nullptr) return EvictOne() ? Outcome::kFits : Outcome::kFull;
+  if (keyspace_->tier() == nullptr) return EvictEither() ? Outcome::kFits : Outcome::kFull;
+  if (others_->EvictCold()) return Outcome::kBehind;
+  return EvictOne() ? Outcome::kFits : Outcome::kFull;
 }
 
 bool Eviction::Shed(size_t bytes) {

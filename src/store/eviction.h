@@ -66,6 +66,8 @@ class OtherKeys {
   // For the disk tier: all that this shard has in memory, of which it may spill any.
   virtual size_t ResidentBytes() const = 0;
   virtual Spiller::Freed Spill() = 0;
+  // Begins to evict some that are on disk, where they still take memory. False if there are none.
+  virtual bool EvictCold() = 0;
 };
 
 class Eviction {

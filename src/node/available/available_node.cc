@@ -130,9 +130,8 @@ void AvailableNode::Route(Parcel parcel, size_t caller) {
 
 // --- With all shards
 
-void AvailableNode::Follow(const EngineOptions& options, bool is_removable) {
-  settings_ = {options.keyspace, options.command, options.eviction, MemoryLimitBytes(options),
-               is_removable};
+void AvailableNode::Follow(const EngineOptions& options) {
+  settings_ = {options.keyspace, options.command, options.eviction, MemoryLimitBytes(options)};
   // Its queues need one place where all keys come and go.
   if (ClockKindOf(options.eviction.policy) == ClockKind::kS3Fifo) {
     settings_.eviction.policy = ScopeOf(options.eviction.policy) == KeyScope::kAll

@@ -49,7 +49,6 @@ struct VnodeSettings {
   CommandOptions command{};
   EvictionOptions eviction{};
   size_t memory_limit_bytes = 0;
-  bool is_removable = false;
 };
 
 // A message of another node, for one or more vnodes.
@@ -123,8 +122,6 @@ class AvailableNode {
   void Notify(size_t shard, size_t caller = kNoShard);
   // Frames that the node's thread sends.
   Mailbox<available::Frame>& to_bus() { return to_bus_; }
-  // True at the first call.
-  bool TakeFirstWarning() { return !has_warned_ && !has_warned_.exchange(true); }
 
   // --- Whoever has the shard
   // Once the node is open.
@@ -132,7 +129,7 @@ class AvailableNode {
 
   // --- With all shards
   available::NodeItems& items() { return *items_; }
-  void Follow(const EngineOptions& options, bool is_removable);
+  void Follow(const EngineOptions& options);
   // INFO's section.
   void Show(InfoWriter& out) const;
 
@@ -160,7 +157,6 @@ class AvailableNode {
   std::atomic<uint64_t> orders_count_ = 0;
   std::atomic<bool> is_open_ = false;
   std::atomic<bool> is_broken_ = false;
-  std::atomic<bool> has_warned_ = false;
   std::atomic<size_t> inbox_bytes_ = 0;  // of all vnodes
   Mailbox<available::Frame> to_bus_;
   std::shared_ptr<available::NodeItems> items_;

@@ -21,17 +21,13 @@ AvailableTier::AvailableTier(AvailableValues* values, Tier* tier, std::function<
     values->Evict({key, db.value()});
   };
   tier_->SetAvailable(evict, std::bind_front(&AvailableValues::NoteLost, values));
+  eviction->Suspend(false);
   // As in memory, the leader evicts for all.
   eviction->set_spared([&layout = values->coordinator().layout()](PartitionId partition) {
     const size_t i = partition.value();
     return i >= layout.owners.size() || layout.owners[i].empty() ||
            layout.owners[i][0] != layout.self;
   });
-}
-
-void AvailableTier::Configure(size_t memory_limit_bytes, bool is_removable) {
-  spiller().set_memory_limit_bytes(memory_limit_bytes);
-  values_->services().eviction->Suspend(!is_removable);
 }
 
 bool AvailableTier::Turn() {

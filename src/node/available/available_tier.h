@@ -17,7 +17,6 @@ class AvailableTier {
   // Both must outlive it, and the values have no keys yet. `wake` asks for a Turn, from any thread.
   AvailableTier(AvailableValues* values, Tier* tier, std::function<void()> wake);
 
-  void Configure(size_t memory_limit_bytes, bool is_removable);
   Spiller& spiller() { return tier_->spiller(); }
   bool is_crowded() const { return tier_->reads().is_crowded(); }
 

@@ -34,7 +34,7 @@ Vnode::Vnode(AvailableNode* node, size_t shard, available::Now now)
 void Vnode::FollowSettings() {
   const VnodeSettings& settings = node_.settings_;
   const bool has_new_seed = settings.keyspace.hash_seed != options_.keyspace.hash_seed;
-  if (tier_ != nullptr) tier_->Configure(settings.memory_limit_bytes, settings.is_removable);
+  if (tier_ != nullptr) tier_->spiller().set_memory_limit_bytes(settings.memory_limit_bytes);
   if (tier_ != nullptr && has_new_seed) tier_->LoadAll();
   CopySettings(settings, &options_);
   if (has_new_seed) values_.Rehash();

@@ -132,14 +132,7 @@ Route AvailableRouter::JudgeStrong(const Session& session, const Command& comman
   if (!command.Flushes()) return {};
   if (state_.parts.available->is_broken() && keys_.Flushes(FlushedBy(command, session.db)))
     return Route::Refused(kAvailableNotWritten);
-  const bool would_remove_nothing =
-      command.Is(Fanout::kFlushDatabase) &&
-      state_.keyspace().pools().rules().Find(session.db, "").is_available() &&
-      !keys_.MayRemoveKeys();
-  if (!would_remove_nothing) return {};
-  return Refuse(command,
-                " removes available keys only with cluster-available-removable yes: CLUSTER "
-                "SCANAVAILABLE lists them");
+  return {};
 }
 
 Route AvailableRouter::Refuse(const Command& command, std::string_view why) {
@@ -197,13 +190,7 @@ Route AvailableRouter::JudgeAtShard(const Session& session, const Command& comma
       state_.Holds(partition) ? owner.NeedOf(session.db, command, argv) : ColdReads::Need::kNone;
   if (need == ColdReads::Need::kWait) return Route::Parked(WaitCause::kAvailable);
   if (need == ColdReads::Need::kUnreadable) return Route::Refused(kUnreadableKeyError);
-  const KeyspaceTier* const tier = state_.keyspace().tier();
-  if (tier == nullptr) return {.kind = Route::Kind::kAvailable};
-  // Only strong keys may be evicted, and that has not been enough.
-  const bool is_full = command.Has(kDenyOom) &&
-                       tier->shared().excess_bytes() > tier->shared().limit_bytes() / 16 &&
-                       !keys_.MayRemoveKeys();
-  return is_full ? Route::Refused(errors::kOom) : Route{.kind = Route::Kind::kAvailable};
+  return {.kind = Route::Kind::kAvailable};
 }
 
 }  // namespace torc::cluster

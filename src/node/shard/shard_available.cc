@@ -27,9 +27,8 @@ std::optional<DbIndex> FlushedBy(const Command& command, DbIndex db) {
   return command.Is(Fanout::kFlushDatabase) ? std::optional(db) : std::nullopt;
 }
 
-// Without the directive it leaves them alone, as in earlier releases.
 bool SwapsAvailableKeys(const ShardState& state, const Command& command, Argv argv) {
-  if (!command.Is(Fanout::kSwapDatabases) || !state.parts.live->available_removable) return false;
+  if (!command.Is(Fanout::kSwapDatabases)) return false;
   return std::ranges::any_of(state.map().policy->rules, [&](const AvailableRule& rule) {
     return (ParseUint64(argv[1]) == rule.db.value()) != (ParseUint64(argv[2]) == rule.db.value());
   });

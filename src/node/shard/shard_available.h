@@ -81,8 +81,6 @@ class ShardAvailable final : public OtherKeys {
             WriteCopies copies);
   // Whether a flush of that database, or of all, has available keys to remove.
   bool Flushes(std::optional<DbIndex> db) const;
-  // Whether flushes and eviction remove available keys. Logs it once if they do not.
-  bool MayRemoveKeys() const;
   // What eviction can free in a partition of this shard.
   size_t EvictableBytesOf(PartitionId partition) const;
   // Looks which partitions the shard leads. Returns by how much that has changed bytes().
@@ -92,6 +90,7 @@ class ShardAvailable final : public OtherKeys {
   bool Evict(uint64_t score_min) override;
   size_t ResidentBytes() const override;
   Spiller::Freed Spill() override;
+  bool EvictCold() override;
 
   // --- Turns (shard_available_turns.cc)
   // True if reads of the disk tier may have ended.

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/log.h"
 #include "node/available/available_node.h"
 #include "node/shard/shard_available.h"
 #include "node/shard/shard_state.h"
@@ -57,21 +56,15 @@ Spiller::Freed ShardAvailable::Spill() {
   return freed;
 }
 
-// --- Removals
-
-bool ShardAvailable::MayRemoveKeys() const {
-  if (state_.parts.live->available_removable) return true;
-  if (state_.parts.available->TakeFirstWarning()) {
-    Log(LogLevel::kWarning,
-        "Cluster: FLUSHALL, FLUSHDB and eviction leave available keys alone. Set "
-        "cluster-available-removable yes to have them removed like other keys");
-  }
-  return false;
+bool ShardAvailable::EvictCold() {
+  return vnode_ != nullptr && vnode_->values().keyspace().tier()->reads().EvictForMemory();
 }
+
+// --- Removals
 
 bool ShardAvailable::Flushes(std::optional<DbIndex> db) const {
   const auto is_flushed = [&](const AvailableRule& rule) { return !db || rule.db == *db; };
-  return in_use() && std::ranges::any_of(cluster_map_.policy->rules, is_flushed) && MayRemoveKeys();
+  return in_use() && std::ranges::any_of(cluster_map_.policy->rules, is_flushed);
 }
 
 int ShardAvailable::Flush(std::optional<DbIndex> db,
@@ -97,9 +90,7 @@ int ShardAvailable::Flush(std::optional<DbIndex> db,
 }
 
 size_t ShardAvailable::EvictableBytesOf(PartitionId partition) const {
-  return vnode_ != nullptr && state_.parts.live->available_removable
-             ? vnode_->values().BytesOf(partition)
-             : 0;
+  return vnode_ == nullptr ? 0 : vnode_->values().BytesOf(partition);
 }
 
 // Cluster clients read at the leader, so only it knows which keys are in use.
@@ -116,7 +107,7 @@ int64_t ShardAvailable::Recount() {
 }
 
 bool ShardAvailable::Evict(uint64_t score_min) {
-  if (ResidentBytes() == 0 || !MayRemoveKeys()) return false;
+  if (ResidentBytes() == 0) return false;
   if (evictable_.empty() || state_.parts.available->is_broken()) return false;
   if (!vnode_->Evict(evictable_, score_min, state_.parts.shard)) return false;
   TellEvents(vnode_->values());

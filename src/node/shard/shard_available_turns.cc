@@ -44,8 +44,7 @@ void ShardAvailable::NoteClusterMap() {
 }
 
 void ShardAvailable::FollowSettings() {
-  if (state_.parts.available != nullptr)
-    state_.parts.available->Follow(*state_.parts.options, state_.parts.live->available_removable);
+  if (state_.parts.available != nullptr) state_.parts.available->Follow(*state_.parts.options);
 }
 
 bool ShardAvailable::WorkOn() {

@@ -262,7 +262,6 @@ void DeclareLiveOptions(ConfigRegistry& config, LiveOptions* options) {
                  &options->hint_age_s);
   config.Integer({.name = "cluster-tombstone-grace", .min = 0, .max = INT32_MAX},
                  &options->tombstone_grace_s);
-  config.YesNo({.name = "cluster-available-removable"}, &options->available_removable);
   config.YesNo({.name = "cluster-available-conditions"}, &options->available_conditions);
 }
 

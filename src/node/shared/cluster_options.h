@@ -67,7 +67,6 @@ struct LiveOptions {
   int64_t hint_memory_bytes = int64_t{256} << 20;
   int64_t hint_age_s = 3600;
   int64_t tombstone_grace_s = 86'400;
-  bool available_removable = false;  // by flushes and eviction
   bool available_conditions = false;
 };
 inline const LiveOptions kUsualLiveOptions;

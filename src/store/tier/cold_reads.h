@@ -83,6 +83,8 @@ class ColdReads {
 
   // Begins to evict cold keys, unless it does already. False if this shard has none that may go.
   bool StartEvicting();
+  // The same for a few keys although the disk has room, because cold available keys take memory too.
+  bool EvictForMemory();
   // Whether keys are being evicted, and were by the job before.
   bool evicts() const { return is_evicting_ && !evicted_none_; }
   // Starts a job that ends when the disk may take writes again.
@@ -153,6 +155,7 @@ class ColdReads {
   size_t next_table_ = 0;  // where the search for due tables goes on
   bool expires_ = false;
   bool is_evicting_ = false;
+  int owed_victims_ = 0;  // to EvictForMemory
   bool evicted_none_ = false;
   int vain_job_count_ = 0;         // of evictions in a row, while there are pools
   bool finds_no_victims_ = false;  // they were so many that writes are refused

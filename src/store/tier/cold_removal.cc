@@ -167,7 +167,8 @@ void ColdReads::FinishExpiry(ColdJob* job) {
 // (Tier::set_ration_bytes). The leaders of the largest partitions go first, and all stay level.
 // Of strong and available keys, the kind that takes more of the disk goes.
 bool ColdReads::LeavesEvictionToOthers() const {
-  if (eviction_->MayEvictAny() && tier_->is_of_available() != tier_->shared().is_mostly_available())
+  if (owed_victims_ == 0 && eviction_->MayEvictAny() &&
+      tier_->is_of_available() != tier_->shared().is_mostly_available())
     return true;
   // Available keys are in one keyspace, whoever leads them.
   const Keyspace& own = tier_->keyspace();
@@ -182,8 +183,16 @@ bool ColdReads::LeavesEvictionToOthers() const {
 }
 
 bool ColdReads::NeedsRoom(const PartitionTable& table) const {
-  return IsDiskFull(tier_->shared()) ||
+  return owed_victims_ > 0 || IsDiskFull(tier_->shared()) ||
          (table.observer != nullptr && tier_->spiller().IsCrowdedOut());
+}
+
+bool ColdReads::EvictForMemory() {
+  constexpr int kVictimsAtOnce = 8;
+  if (!is_evicting_) owed_victims_ = kVictimsAtOnce;
+  if (StartEvicting()) return true;
+  owed_victims_ = 0;
+  return false;
 }
 
 bool ColdReads::StartEvicting() {
@@ -195,7 +204,7 @@ bool ColdReads::StartEvicting() {
   const EvictionPolicy policy = eviction_->options().policy;
   const auto weight_of = [&](const TableWithRows& each) {
     if (tier_->is_of_available() && !eviction_->MayEvictFrom(each.partition)) return size_t{0};
-    if (!is_disk_full && each.table->observer == nullptr) return size_t{0};
+    if (!is_disk_full && owed_victims_ == 0 && each.table->observer == nullptr) return size_t{0};
     const ColdCounts& counts = each.table->cold_counts;
     return EvictableOf(counts, each.db, keyspace.options().pools.get(), policy);
   };
@@ -242,7 +251,9 @@ void ColdReads::FinishEviction(ColdJob* job) {
       continue;
     }
     evicted_none_ = false;
+    owed_victims_ = std::max(owed_victims_ - 1, 0);
   }
+  owed_victims_ = 0;
   // The counts of a table do not tell of which pools its cold keys are. Only the jobs find that out.
   constexpr int kVainJobsMax = 16;
   vain_job_count_ = evicted_none_ && job->pools != nullptr ? vain_job_count_ + 1 : 0;

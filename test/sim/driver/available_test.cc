@@ -21,7 +21,6 @@ struct Shop : Simulation {
           made->options.forwards = machines > 3;
           made->options.standalone_port = kSimClientPort + 1;
           made->options.available_prefixes = {"cart:"};
-          made->options.live.available_removable = true;
           for (size_t i = 0; i < 3; ++i) made->machines[i].shard_count = i + 1;
         }) {
     Found();

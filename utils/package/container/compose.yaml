@@ -16,8 +16,6 @@ x-node: &node
     - "yes"
     - --cluster-nodes
     - torc-1:6379,torc-2:6379,torc-3:6379
-    - --cluster-available-removable
-    - "yes"
     - --cluster-secret
     - ${TORC_CLUSTER_SECRET:?set it to a long random text that only the nodes know}
     - --requirepass

@@ -44,7 +44,6 @@ data:
     cluster-nodes torc-0.torc-nodes:6379 torc-1.torc-nodes:6379 torc-2.torc-nodes:6379
     cluster-join torc-3.torc-nodes:6379 torc-4.torc-nodes:6379 torc-5.torc-nodes:6379
     cluster-copies 3
-    cluster-available-removable yes
     cluster-durability os
     standalone-port 6380
     port 6379

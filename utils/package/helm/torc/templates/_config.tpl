@@ -9,7 +9,6 @@ cluster-nodes{{ range until (int $s.founders) }} {{ $s.name }}-{{ . }}.{{ $s.nam
 {{- /* If all founders come back empty, these pods tell them of the cluster, and they create no second one. */}}
 cluster-join{{ range until 3 }} {{ $s.name }}-{{ add $s.founders . }}.{{ $s.name }}-nodes:6379{{ end }}
 cluster-copies {{ $s.copies }}
-cluster-available-removable yes
 cluster-durability {{ ternary (.Values.durability | default "os") "none" $s.volume }}
 {{ ternary "standalone-tls-port" "standalone-port" $tls }} 6380
 {{- else if $s.volume }}
