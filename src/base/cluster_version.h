@@ -34,5 +34,7 @@ inline constexpr ClusterFeature kFeaturePools{ClusterVersion::k3, "pools, limits
 inline constexpr ClusterFeature kFeatureDetours{ClusterVersion::k4};
 // Also POOL RELEASE, POOL INVALIDATE with a pattern, and which node has which `pool` line.
 inline constexpr ClusterFeature kFeatureFillWords{ClusterVersion::k5, "stale-ttl and expire-early"};
+// The topology has the words of cluster-available-prefix that are in force.
+inline constexpr ClusterFeature kFeaturePrefixRecord{ClusterVersion::k5};
 
 }  // namespace torc

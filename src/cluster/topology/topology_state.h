@@ -78,6 +78,7 @@ class TopologyState {
 
   bool founded() const { return cluster_id_ != 0; }
   uint64_t cluster_id() const { return cluster_id_; }
+  uint64_t section_hash() const { return section_hash_; }  // as HashSection, of the founders
   uint32_t partition_count() const { return partition_count_; }
   // How many copies each partition should have, if there are enough nodes.
   uint32_t copies() const { return copies_; }

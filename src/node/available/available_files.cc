@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "cluster/topology/metadata_record.h"
 #include "node/available/former_log.h"
+#include "node/available/policy_change.h"
 #include "node/available/vnode.h"
 
 namespace torc::cluster {
@@ -158,10 +159,7 @@ StatusOr<AvailablePolicy> AvailableFiles::FindPolicy() {
     return *parts_.policy;
   }
   if (!is_missing) return read;
-  std::vector<AvailableRule> configured;
-  for (const std::string& prefix : parts_.prefixes) {
-    if (!prefix.empty()) configured.push_back({.prefix = prefix});
-  }
+  AvailableRules configured = RulesOfPrefixes(parts_.prefixes);
   if (configured.size() > AvailablePolicy::kConfiguredRulesMax) {
     return Status::InvalidArgument(
         Format("available keys have at most %zu prefixes", AvailablePolicy::kConfiguredRulesMax));

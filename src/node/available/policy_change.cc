@@ -12,6 +12,10 @@ std::string PolicyName() {
   return std::string(MetadataRecord::kRecordPrefix) + "policy";
 }
 
+std::string PrefixesName() {
+  return std::string(MetadataRecord::kRecordPrefix) + "prefixes";
+}
+
 std::string ReportName(NodeId node) {
   return PolicyName() + "/" + std::to_string(node.value());
 }
@@ -26,6 +30,28 @@ std::optional<AvailablePolicy> AvailablePolicyOf(const TopologyState& topology) 
 
 TopologyCommand ProposalFor(const AvailablePolicy& policy) {
   return ProposalForRecord(PolicyName(), {policy.version, EncodePolicy(policy)});
+}
+
+std::optional<std::vector<std::string>> RecordedPrefixes(const TopologyState& topology) {
+  const std::optional<MetadataRecord> record = FindSharedText(topology, PrefixesName());
+  const auto policy = record && record->text ? DecodePolicy(*record->text, 0) : std::nullopt;
+  if (!policy) return std::nullopt;
+  std::vector<std::string> prefixes;
+  prefixes.reserve(policy->rules.size());
+  for (const AvailableRule& rule : policy->rules) prefixes.push_back(rule.prefix);
+  return prefixes;
+}
+
+TopologyCommand ProposalForPrefixes(const std::vector<std::string>& prefixes) {
+  return ProposalForRecord(PrefixesName(), {1, EncodePolicy({.rules = RulesOfPrefixes(prefixes)})});
+}
+
+AvailableRules RulesOfPrefixes(const std::vector<std::string>& prefixes) {
+  AvailableRules rules;
+  for (const std::string& prefix : prefixes) {
+    if (!prefix.empty()) rules.push_back({.prefix = prefix});
+  }
+  return rules;
 }
 
 void PolicyChange::Begin(uint64_t version) {

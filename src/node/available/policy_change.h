@@ -25,6 +25,12 @@ namespace torc::cluster {
 std::optional<AvailablePolicy> AvailablePolicyOf(const TopologyState& topology);
 TopologyCommand ProposalFor(const AvailablePolicy& policy);
 
+// The words of cluster-available-prefix that are known to have no strong keys. Nothing if none are recorded.
+std::optional<std::vector<std::string>> RecordedPrefixes(const TopologyState& topology);
+TopologyCommand ProposalForPrefixes(const std::vector<std::string>& prefixes);
+// The rules of such words.
+AvailableRules RulesOfPrefixes(const std::vector<std::string>& prefixes);
+
 class PolicyChange {
  public:
   // After so long a node that has not reported counts as an objection.

@@ -127,12 +127,13 @@ Status Consensus::Start(const std::function<void(const SharedChange&)>& follow) 
   if (IsDiskless(*context_.options) && (heard->founded() || knows_others)) {
     settings.founds_from = context_.Mono() + kJoinFirstUs;
   }
+  const uint64_t section_hash = HashSection(settings.section);
   context_.node = std::make_unique<Node>(std::move(settings), std::move(recovered), context_.Now());
   PublishClusterId();
   recovers_unasked_ = context_.options->recovers_unsafely;
   const TopologyState own = context_.node->NewestTopology();
-  TORC_RETURN_IF_ERROR(
-      available_.Recover(own.epoch() > heard->epoch() ? own : *heard, available_bytes_min_));
+  TORC_RETURN_IF_ERROR(available_.Recover(own.epoch() > heard->epoch() ? own : *heard, section_hash,
+                                          available_bytes_min_));
   addresses_.DialListed();
   for (const SharedChange& text : metadata_.Begin(*heard)) follow(text);
   started_at_ = context_.started_at = context_.Mono();

@@ -5,6 +5,8 @@
 
 #include "available/shard_routes.h"
 #include "base/log.h"
+#include "base/user_data.h"
+#include "cluster/topology/version_record.h"
 #include "node/available/absent_nodes.h"
 #include "node/shared/cluster_map.h"
 #include "node/wire/messages.h"
@@ -78,25 +80,66 @@ void AvailableDriver::AdoptPolicy() {
         adopted.message().c_str());
   } else if (!policy->next && policy->objection.empty()) {
     Log(LogLevel::kNotice, "Cluster: the policy of available keys has changed: see CLUSTER POLICY");
+  } else if (!policy->next && checks_from_.has_value() && policy->version == *checks_from_ + 2) {
+    Log(LogLevel::kWarning,
+        "Cluster: what was added to cluster-available-prefix is not in force, and such keys stay "
+        "strong: %s. Use CLUSTER POLICY when there are none",
+        ShownData(policy->objection).c_str());
   }
+}
+
+std::optional<TopologyCommand> AvailableDriver::LookAtPrefixes() {
+  const TopologyState& topology = context_->node->topology();
+  if (!topology.founded() || (prefixes_.empty() && !has_added_prefixes_)) return std::nullopt;
+  const std::optional<AvailablePolicy> policy = AvailablePolicyOf(topology);
+  if (!has_added_prefixes_) {
+    if (!policy && !RecordedPrefixes(topology)) return ProposalForPrefixes(prefixes_);
+    prefixes_.clear();
+    return std::nullopt;
+  }
+  AvailablePolicy change = policy.value_or(AvailablePolicy{.rules = RulesOfPrefixes(prefixes_)});
+  AvailableRules next = change.rules;
+  for (const AvailableRule& rule : RulesOfPrefixes(context_->options->available_prefixes)) {
+    if (std::ranges::count(next, rule) == 0) next.push_back(rule);
+  }
+  // Once it has succeeded, the policy counts and the directive does not.
+  const bool is_settled = policy && policy->objection.empty();
+  if (is_settled || next == change.rules ||
+      checks_from_.value_or(change.version) != change.version) {
+    has_added_prefixes_ = false;
+    return std::nullopt;
+  }
+  const auto is_away = [](const NodeView& view) { return view.state != MemberState::kAlive; };
+  if (std::ranges::any_of(context_->node->Nodes(), is_away) ||
+      !context_->shared_state->move.Get().sources.empty())
+    return std::nullopt;
+  checks_from_ = change.version++;
+  change.next = std::move(next);
+  change.objection.clear();
+  return ProposalFor(change);
+}
+
+std::vector<TopologyCommand> AvailableDriver::LookAtChange(const AvailablePolicy& policy,
+                                                           MonoUs now) {
+  PolicyChange::Seen seen{.self = context_->node->id(),
+                          .lacks_copies = !context_->shared_state->move.Get().sources.empty(),
+                          .now = now};
+  for (const NodeView& view : context_->node->Nodes()) {
+    if (view.state >= MemberState::kDead) seen.failed.insert(view.id);
+  }
+  return policy_change_.Look(context_->node->topology(), policy, seen);
 }
 
 bool AvailableDriver::LookAtPolicy(GossipNow now) {
   AdoptPolicy();
-  AvailableNode& available = *context_->available;
-  if (available.orders().policy == nullptr) return false;
-  const AvailablePolicy& policy = *available.orders().policy;
-  std::vector<TopologyCommand> proposals = LookAtAbsentNodes();
-  if (policy.next) {
-    PolicyChange::Seen seen{.self = context_->node->id(),
-                            .lacks_copies = !context_->shared_state->move.Get().sources.empty(),
-                            .now = now.mono};
-    for (const NodeView& view : context_->node->Nodes()) {
-      if (view.state >= MemberState::kDead) seen.failed.insert(view.id);
-    }
-    std::ranges::move(policy_change_.Look(context_->node->topology(), policy, seen),
-                      std::back_inserter(proposals));
+  std::vector<TopologyCommand> proposals;
+  if (const std::shared_ptr<const AvailablePolicy> policy = context_->available->orders().policy) {
+    proposals = LookAtAbsentNodes();
+    if (policy->next)
+      std::ranges::move(LookAtChange(*policy, now.mono), std::back_inserter(proposals));
   }
+  if (std::optional<TopologyCommand> proposal = LookAtPrefixes())
+    proposals.push_back(*std::move(proposal));
   std::erase_if(proposed_until_, [&](const auto& proposed) { return proposed.second <= now.mono; });
   bool has_proposed = false;
   for (const TopologyCommand& proposal : proposals) {
@@ -137,7 +180,17 @@ std::vector<TopologyCommand> AvailableDriver::LookAtAbsentNodes() {
   return absences.proposals;
 }
 
-Status AvailableDriver::Recover(const TopologyState& newest, uint64_t log_bytes_min) {
+Status AvailableDriver::Recover(const TopologyState& newest, uint64_t section_hash,
+                                uint64_t log_bytes_min) {
+  prefixes_ = context_->options->available_prefixes;
+  std::erase(prefixes_, "");
+  const std::optional<std::vector<std::string>> recorded = RecordedPrefixes(newest);
+  const bool was_unrecorded = !recorded && VersionOf(newest) < kFeaturePrefixRecord.since;
+  if (newest.founded() && newest.section_hash() != section_hash && !was_unrecorded) {
+    has_added_prefixes_ = std::erase_if(prefixes_, [&](const std::string& prefix) {
+                            return !recorded || std::ranges::count(*recorded, prefix) == 0;
+                          }) > 0;
+  }
   const uint64_t seed = context_->entropy->Seed();
   context_->shared_state->changes.NameProcess(context_->node->id(), seed);
   return context_->available_files.Start(
@@ -146,7 +199,7 @@ Status AvailableDriver::Recover(const TopologyState& newest, uint64_t log_bytes_
        .log = context_->log.get(),
        .boot = context_->damage->exists() ? 0 : context_->boot,
        .former_bytes_min = log_bytes_min,
-       .prefixes = context_->options->available_prefixes,
+       .prefixes = prefixes_,
        .policy = AvailablePolicyOf(newest),
        .seed = seed,
        .now = {context_->Mono(), UnixMs(context_->clock->WallMs())}});
