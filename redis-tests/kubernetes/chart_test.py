@@ -150,7 +150,7 @@ class ChartTest(unittest.TestCase):
             user: [a on, b off]
         """)
         config = config_of(render("mode=cache", f"--values={values}")).splitlines()
-        self.assertEqual(config[-8:], ["cluster-forward yes", "cluster-on-quorum-loss best-copy", "cluster-read-lease no",
+        self.assertEqual(config[-8:], ["cluster-forward yes", "cluster-on-quorum-loss empty", "cluster-read-lease no",
                                        "cluster-replace-after 0", 'notify-keyspace-events ""', "proto-max-bulk-len 100000000",
                                        "user a on", "user b off"])
 

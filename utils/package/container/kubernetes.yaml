@@ -51,7 +51,7 @@ data:
     bind * -::*
     dir /var/lib/torc
     maxmemory 60%
-    maxmemory-policy allkeys-lru
+    maxmemory-policy noeviction
     cluster-replace-after 120
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -46,7 +46,7 @@ maxmemory-policy {{ $s.policy }}
 {{- $config := dict }}
 {{- /* A pod that restarts must not be replaced while it waits for DNS, or for its volume. */}}
 {{- if eq .Values.mode "cache" }}
-{{- $config = dict "cluster-on-quorum-loss" "best-copy" "cluster-replace-after" 60 }}
+{{- $config = dict "cluster-on-quorum-loss" "empty" "cluster-replace-after" 60 }}
 {{- else if eq .Values.mode "cluster" }}
 {{- $config = dict "cluster-replace-after" 120 }}
 {{- end }}
