@@ -6,6 +6,7 @@
 
 #include "base/memory.h"
 #include "config/config_file.h"
+#include "host/own_command.h"
 #include "server/file_tools.h"
 #include "server/run_server.h"
 #include "torc/version.h"
@@ -38,7 +39,8 @@ int PrintVersion() {
 }  // namespace
 
 int main(int argc, char** argv) {
-  const std::vector<std::string> arguments(argv + 1, argv + argc);
+  torc::OwnCommand command(argc, argv);
+  const std::vector<std::string> arguments = command.arguments();
   if (const auto exit_code = torc::RunFileTool(arguments)) return *exit_code;
   const auto command_line = torc::ParseCommandLine(arguments);
   if (!command_line.ok()) {
@@ -50,5 +52,5 @@ int main(int argc, char** argv) {
     std::fputs(kHelp, stdout);
     return 0;
   }
-  return torc::RunServer(*command_line);
+  return torc::RunServer(*command_line, &command);
 }

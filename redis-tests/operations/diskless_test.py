@@ -66,7 +66,7 @@ class Diskless(cache_case.CacheTest):
         self.assertEqual(self.kept(), set())
         self.assertTrue(self.logged("all nodes have restarted"))
 
-    def test_a_sole_founder_returns_to_the_nodes_of_cluster_join(self):
+    def test_a_sole_founder_returns_to_the_nodes_that_were_added(self):
         self.make(NONE, NEVER, count=1)
         founder = self.nodes[0]
         founder.start()
@@ -75,11 +75,31 @@ class Diskless(cache_case.CacheTest):
             self.nodes[-1].start()
         self.wait_whole()
         self.fill(self.client())
-        self.wait(lambda: "Name the other nodes in cluster-join" in founder.log())
-        founder.kill()
-        founder.start("--cluster-join", *(f"127.0.0.1:{node.port}" for node in self.nodes[1:]))
+        for options in ((), ("--cluster-join", *(f"127.0.0.1:{node.port}" for node in self.nodes[1:]))):
+            founder.kill()
+            founder.start(*options)
+            self.wait_whole()
+            self.check(self.client())
+
+    def test_added_nodes_that_slept_through_a_restart_of_the_founders_join_their_new_cluster(self):
+        self.make(NONE, NEVER, count=1)
+        founder = self.nodes[0]
+        founder.start()
+        for _ in range(2):
+            open_probes(self.cluster.add())
+            self.nodes[-1].start()
         self.wait_whole()
-        self.check(self.client())
+        self.fill(self.client())
+        for node in self.nodes[1:]:
+            node.process.send_signal(signal.SIGSTOP)
+        founder.kill()
+        founder.start()
+        self.wait(lambda: founder.log().count("created anew") == 2)
+        for node in self.nodes[1:]:
+            node.process.send_signal(signal.SIGCONT)
+        self.wait(lambda: all("starts anew" in node.log() for node in self.nodes[1:]))
+        self.wait_whole()
+        self.assertEqual(self.kept(), set())
 
     def test_among_nodes_with_disks_it_may_join_but_not_bootstrap(self):
         self.make(NEVER)

@@ -108,6 +108,8 @@ void Bus::State::OnOpened(Conversation* talk, const OpenedFrame& frame, size_t f
 void Bus::State::OnRefused(Conversation* talk, BusRefusal why, std::string_view detail) {
   ++counters.refused[static_cast<size_t>(why)];
   LogRefusal(*talk, why, detail);
+  if (why == BusRefusal::kOtherClusterId && talk->peer != nullptr)
+    handler.OnForeign(talk->peer->dialled);
 }
 
 void Bus::State::LogRefusal(const Conversation& talk, BusRefusal why, std::string_view detail) {

@@ -60,6 +60,8 @@ class BusHandler {
   virtual void OnPeerReset(NodeId peer) = 0;
   // Who answers at an address that was dialled for node 0 is this very process.
   virtual void OnSelf(const NodeAddress& address) = 0;
+  // Who answers at an address that was dialled belongs to another cluster of this name and secret.
+  virtual void OnForeign(const NodeAddress& /*address*/) {}
 
  protected:
   ~BusHandler() = default;

@@ -27,6 +27,7 @@
 //   node.groups().Flush(replica, now.mono);             // once per replica that was called
 //   node.TakeOutput(now, &output);                      // once per turn
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -99,6 +100,7 @@ class Node {
   // Carries out a plan that an operator has confirmed. The plan must be from this turn.
   void Recover(const RecoveryPlan& plan, GossipNow now);
   void SetCondition(const NodeCondition& condition) { health_.SetCondition(condition); }
+  void FoundNotBefore(MonoUs at) { settings_.founds_from = std::max(settings_.founds_from, at); }
   // The process is about to stop: the node transfers its leaderships and tells the others.
   void Leave(GossipNow now);
 

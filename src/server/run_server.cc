@@ -8,7 +8,7 @@
 
 namespace torc {
 
-int RunServer(const CommandLine& command_line) {
+int RunServer(const CommandLine& command_line, OwnCommand* command) {
   Server server;
   const Status configured = server.Configure(command_line);
   if (!configured.ok()) {
@@ -27,6 +27,8 @@ int RunServer(const CommandLine& command_line) {
     return 0;
   }
   const int result = server.Run();
+  // Standard input cannot be read again: then it is for a supervisor to restart the process.
+  if (server.starts_anew() && !command_line.reads_standard_input) command->RunAgain();
 #if !defined(TORC_ASAN) && !defined(TORC_TSAN)
   // All that outlives the process is closed by now. Memory goes back as a whole: to free 100
   // million keys one by one would take half a minute.

@@ -69,6 +69,10 @@ class Server final : public ServerControl {
   std::vector<std::string> ClusterWarnings() const;
   // Opens log and sockets and serves until it is told to stop. Returns the process's exit code.
   int Run();
+  // After Run: whether the process should begin again instead of ending.
+  bool starts_anew() const {
+    return consensus_thread_ != nullptr && consensus_thread_->starts_anew();
+  }
 
   // --- ServerControl ---
   Status Shutdown(const ShutdownRequest& request) override;

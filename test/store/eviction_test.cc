@@ -261,6 +261,7 @@ TEST_CASE("a shard with nothing that may go is full only if no other can give") 
 // Values with a deadline, outside the keyspace.
 class FakeOtherKeys final : public OtherKeys {
  public:
+  bool EvictCold() override { return false; }
   size_t bytes() const override { return values_.size() * kValueBytes; }
   bool Evict(uint64_t /*score_min*/) override {
     if (values_.empty()) return false;

@@ -121,13 +121,6 @@ std::string Amiss(const Node& node, const Advice::Configured& configured) {
     return "cluster-on-quorum-loss differs between the nodes, so the most careful choice holds "
            "(wait, then empty): set the same on all nodes";
   }
-  const size_t listed = configured.seeds.size();
-  if (node.health().condition().is_diskless && configured.founds && !configured.has_joins &&
-      listed == FounderCount(listed) && node.health().live().size() > listed) {
-    return "the cluster has nodes that cluster-nodes does not name, and a node without a disk "
-           "forgets them: if all of that list restart at once, they create a second cluster. Name "
-           "the other nodes in cluster-join";
-  }
   return "";
 }
 

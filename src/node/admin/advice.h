@@ -21,7 +21,6 @@ class Advice {
   struct Configured {
     std::vector<Seed> seeds;
     bool founds = false;  // the seeds come from cluster-nodes
-    bool has_joins = false;
     uint32_t copies = 0;
     std::vector<std::string> leader_zones{};
   };

@@ -21,7 +21,6 @@ AvailableTier::AvailableTier(AvailableValues* values, Tier* tier, std::function<
     values->Evict({key, db.value()});
   };
   tier_->SetAvailable(evict, std::bind_front(&AvailableValues::NoteLost, values));
-  eviction->Suspend(false);
   // As in memory, the leader evicts for all.
   eviction->set_spared([&layout = values->coordinator().layout()](PartitionId partition) {
     const size_t i = partition.value();

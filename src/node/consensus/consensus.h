@@ -74,6 +74,7 @@ class Consensus final : private BusHandler {
                std::string_view payload) override;
   void OnPeerReset(NodeId peer) override;
   void OnSelf(const NodeAddress& address) override;
+  void OnForeign(const NodeAddress& address) override;
 
   bool IsDue(MonoUs now);
   // The part of a turn for which all shards are held.

@@ -24,6 +24,7 @@ void Consensus::OnFrame(NodeId from, const NodeAddress& source, FrameKind kind,
 void Consensus::LookAtGate() {
   const ClusterGate::Own own = OwnCluster();
   if (!gate_.busy(own)) return;
+  context_.node->FoundNotBefore(gate_.returns_until());
   const ClusterGate::Output output =
       gate_.Look(own, [this](NodeId peer) { return context_.bus->PeerClusterId(peer); });
   for (const NodeFrame& frame : output.sends) {
@@ -35,6 +36,17 @@ void Consensus::LookAtGate() {
   for (const std::string& complaint : output.complaints) {
     Log(LogLevel::kWarning, "Cluster: %s", complaint.c_str());
   }
+}
+
+// The founders have restarted while this node could not reach them. Their cluster takes the clients' writes.
+void Consensus::OnForeign(const NodeAddress& address) {
+  const std::vector<NodeAddress>& listed = addresses_.listed();
+  if (!IsDiskless(*context_.options) || !gate_.HaveFoundersLeft(address, listed, context_.Mono()))
+    return;
+  Log(LogLevel::kWarning,
+      "Cluster: the nodes of cluster-nodes have restarted and created another cluster. This node "
+      "drops its keys, which may be stale, and starts anew to join them");
+  context_.host->StartAnew();
 }
 
 void Consensus::PublishClusterId() {

@@ -88,7 +88,6 @@ bool Consensus::FoundsByClaims() const {
 void Consensus::Advise(MonoUs now) {
   Advice::Configured configured{.seeds = {},
                                 .founds = !addresses_.listed().empty(),
-                                .has_joins = !addresses_.joined().empty(),
                                 .copies = static_cast<uint32_t>(context_.options->copies),
                                 .leader_zones = context_.settings.cluster.leader_zones};
   for (const NodeAddress& seed : configured.founds ? addresses_.listed() : addresses_.joined()) {

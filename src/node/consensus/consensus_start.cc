@@ -16,6 +16,9 @@ namespace {
 
 // How long a founder without a disk looks for its cluster before it founds another.
 constexpr int64_t kJoinFirstUs = 3'000'000;
+// Without disks, nodes dial those that are lost this often, and founders wait for that.
+constexpr int64_t kSeekLostUs = 200'000;
+constexpr int64_t kAwaitSeekersUs = 1'000'000;
 
 }  // namespace
 
@@ -75,7 +78,10 @@ NodeSettings Consensus::Settings() const {
   if (options.databases != 1) {
     settings.section["cluster-databases"] = std::to_string(options.databases);
   }
-  if (IsDiskless(options)) settings.section["cluster-durability"] = "none";
+  if (IsDiskless(options)) {
+    settings.section["cluster-durability"] = "none";
+    settings.gossip.lost_probe_interval_us = kSeekLostUs;
+  }
   std::vector<std::string> prefixes = options.available_prefixes;
   std::erase(prefixes, "");
   if (!prefixes.empty()) settings.section["cluster-available-prefix"] = JoinWords(prefixes);
@@ -124,10 +130,12 @@ Status Consensus::Start(const std::function<void(const SharedChange&)>& follow) 
   // All founders may have restarted while other nodes have not: their cluster comes first.
   const bool knows_others = !addresses_.joined().empty() ||
                             addresses_.listed().size() > FounderCount(addresses_.listed().size());
-  if (IsDiskless(*context_.options) && (heard->founded() || knows_others)) {
-    settings.founds_from = context_.Mono() + kJoinFirstUs;
-  }
   const uint64_t section_hash = HashSection(settings.section);
+  if (IsDiskless(*context_.options)) {
+    settings.founds_from =
+        context_.Mono() + (heard->founded() || knows_others ? kJoinFirstUs : kAwaitSeekersUs);
+    gate_.ReturnToClusterOf(section_hash);
+  }
   context_.node = std::make_unique<Node>(std::move(settings), std::move(recovered), context_.Now());
   PublishClusterId();
   recovers_unasked_ = context_.options->recovers_unsafely;

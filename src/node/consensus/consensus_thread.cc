@@ -110,6 +110,11 @@ StatusOr<std::unique_ptr<ShardStreams>> ConsensusThread::OpenStreams(
   return OpenShardStreams(parts, bus_, loop_.get());
 }
 
+void ConsensusThread::StartAnew() {
+  starts_anew_ = true;
+  Fail();
+}
+
 void ConsensusThread::Fail() {
   fail_();
   loop_->RequestStop();

@@ -3,6 +3,7 @@
 // ConsensusThread: the server's DriverHost. It runs Consensus on a thread of its own, with the machine's
 // clocks, TCP, and threads for the disk. So however long a command runs on a shard, heartbeats go on.
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <string>
@@ -32,6 +33,8 @@ class ConsensusThread final : public DriverHost {
   void SetTls(const TlsContext* tls);
   // Thread-safe.
   void Wake() override { loop_->Wake(); }
+  // Whether `fail` was called so that the process begins again.
+  bool starts_anew() const { return starts_anew_; }
 
  private:
   // --- DriverHost
@@ -47,6 +50,7 @@ class ConsensusThread final : public DriverHost {
                                               BusHandler* handler) override;
   StatusOr<std::unique_ptr<ShardStreams>> OpenStreams(const ShardStreamsParts& parts) override;
   void Fail() override;
+  void StartAnew() override;
 
   void Main();
   void ArmTimer(MonoUs at);
@@ -57,6 +61,7 @@ class ConsensusThread final : public DriverHost {
   Bus* bus_ = nullptr;  // consensus_ owns it
   std::unique_ptr<Timer> tick_;
   MonoUs armed_for_{INT64_MAX};
+  std::atomic<bool> starts_anew_ = false;
   std::thread thread_;  // last: it uses the others
 };
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cluster/gossip/gossip_codec.h"
+#include "cluster/topology/topology_bootstrap.h"
 #include "cluster/topology/topology_codec.h"
 #include "cluster/wire/replication_codec.h"
 
@@ -59,6 +60,18 @@ void ClusterGate::AddSeed(const NodeAddress& address) {
   ask_at_ = MonoUs(INT64_MIN);
 }
 
+bool ClusterGate::HaveFoundersLeft(const NodeAddress& address, std::span<const NodeAddress> listed,
+                                   MonoUs now) {
+  constexpr int64_t kRememberedUs = 30'000'000;
+  const std::span<const NodeAddress> founders = listed.first(FounderCount(listed.size()));
+  for (size_t i = 0; i < founders.size(); ++i) {
+    if (founders[i].host == address.host && founders[i].bus_port == address.bus_port)
+      foreign_until_[i] = now + kRememberedUs;
+  }
+  std::erase_if(foreign_until_, [&](const auto& foreign) { return foreign.second < now; });
+  return foreign_until_.size() * 2 > founders.size();
+}
+
 bool ClusterGate::IsOurs(NodeId peer, std::optional<uint64_t> told_id, const Own& own) const {
   if (told_id.has_value()) return *told_id == own.cluster_id;
   if (own.cluster_id == 0) return false;
@@ -92,6 +105,9 @@ void ClusterGate::NoticeOutsider(NodeId from, bool has_cluster, const NodeAddres
     const std::optional<GossipMessage> message = DecodeGossip(gossip);
     if (message.has_value() && message->kind == GossipKind::kJoin) inviters_.insert(from);
   }
+  if (has_cluster && own_section_hash_.has_value() && dialers_.size() < kRememberedMax &&
+      dialers_.insert(from).second)
+    ask_at_ = now;
   if (!has_cluster || !poll_.empty() || inviters_.contains(from)) return;
   if (!ignoring_since_.has_value()) {
     ignoring_since_ = now;
@@ -116,6 +132,12 @@ bool ClusterGate::AdmitsTopology(NodeId from, const NodeAddress& source, std::st
     Complain("the node at " + source.host +
              " belongs to another cluster with the same name and secret, and is ignored. Its "
              "release does not keep clusters apart: upgrade it, or correct its cluster-nodes");
+    return false;
+  }
+  if (topology->section_hash() == own_section_hash_) {
+    returns_until_ = own.now + kHoldUs;
+  } else if (dialers_.contains(from) && !inviters_.contains(from) &&
+             std::ranges::find(seeds_, source) == seeds_.end()) {
     return false;
   }
   if (poll_.empty()) poll_ends_at_ = own.now + kPollUs;
@@ -151,6 +173,7 @@ void ClusterGate::AskSeeds(MonoUs now) {
   const bool is_in_vain = !poll_.empty() && now > poll_ends_at_ + kRareAskUs;
   ask_at_ = now + (is_in_vain ? kRareAskUs : kAskUs);
   for (const NodeAddress& seed : seeds_) output_.sends.push_back(TopologyQuestionTo({}, seed));
+  for (const NodeId dialer : dialers_) output_.sends.push_back(TopologyQuestionTo(dialer, {}));
   if (!seeds_.empty()) return;
   for (const NodeId inviter : inviters_) output_.sends.push_back(TopologyQuestionTo(inviter, {}));
 }

@@ -8,7 +8,9 @@
 //   Without a cluster   A new, wiped or bootstrapping node exchanges gossip only with others like it, so it
 //                       has nothing that it could carry from one cluster to another. It gets its id by
 //                       bootstrap, or from the topology of the nodes that it was told to join; a cluster
-//                       that merely dials its address does not get it.
+//                       that merely dials its address does not get it. But a node without a disk has
+//                       forgotten the nodes that were added, so it also joins a cluster that dials it and
+//                       was founded by its own configuration.
 //   Of version 1        Their hellos have no id. Such a peer belongs here if the topology has it, or
 //                       if its own topology, for which it is asked, has our id.
 //
@@ -23,6 +25,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -76,6 +79,14 @@ class ClusterGate {
 
   // A node of the cluster that this one is to join: by the configuration, or by CLUSTER MEET.
   void AddSeed(const NodeAddress& address);
+  // For a node without a disk. `section_hash`: of its configuration, as in TopologyState.
+  void ReturnToClusterOf(uint64_t section_hash) { own_section_hash_ = section_hash; }
+  // Until then the node is in touch with such a cluster, and must found none.
+  MonoUs returns_until() const { return returns_until_; }
+  // A node of another cluster answers at `address`. Returns whether that is so now at most of the addresses
+  // of the founders in `listed`.
+  bool HaveFoundersLeft(const NodeAddress& address, std::span<const NodeAddress> listed,
+                        MonoUs now);
   // Whether the node may have the frame now. `told_id`: as Bus::PeerClusterId.
   bool Admits(NodeId from, std::optional<uint64_t> told_id, const NodeAddress& source,
               FrameKind kind, std::string_view payload, const Own& own);
@@ -107,6 +118,10 @@ class ClusterGate {
   std::vector<NodeAddress> seeds_;
   // Nodes that have sent CLUSTER MEET to this one, which has no seeds.
   std::set<NodeId> inviters_;
+  std::optional<uint64_t> own_section_hash_;
+  std::set<NodeId> dialers_;  // of some cluster; with own_section_hash_ they are asked which
+  MonoUs returns_until_{INT64_MIN};
+  std::map<size_t, MonoUs> foreign_until_;  // by place in cluster-nodes
   MonoUs ask_at_{INT64_MIN};
   // Since when the gate has ignored a cluster that no seed belongs to.
   std::optional<MonoUs> ignoring_since_;

@@ -40,6 +40,8 @@ class DriverHost {
   virtual void Wake() = 0;
   // The process has to end, with an error.
   virtual void Fail() = 0;
+  // The process has to begin again, as a new node.
+  virtual void StartAnew() = 0;
 
  protected:
   ~DriverHost() = default;

@@ -60,6 +60,7 @@ class SimHost final : public DriverHost, public Clock, public Entropy {
   StatusOr<std::unique_ptr<ShardStreams>> OpenStreams(const ShardStreamsParts& parts) override;
   void Wake() override { wake_(); }
   void Fail() override { world_->Violate(HostOf(machine_) + " ends by itself"); }
+  void StartAnew() override { world_->Violate(HostOf(machine_) + " meets a second cluster"); }
 
   // --- Clock and Entropy
   int64_t WallMs() override { return Wall().value(); }
