@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "base/check.h"
+#include "host/steady_counter.h"
 #include "host/tick_rate.h"
 
 #if defined(__x86_64__)
@@ -56,10 +57,10 @@ uint64_t ReadTicks() {
 SystemClock::SystemClock() {
   if (!HasInvariantCounter()) return;
   const TickRate rate = MeasureTickRate(ReadTicks, [] { return ReadNs(CLOCK_MONOTONIC); });
-  ns_per_tick_ = rate.ns_per_tick;
-  first_tick_ = rate.first_tick;
-  first_ns_ = rate.first_ns;
+  if (rate.ns_per_tick != 0) counter_ = std::make_unique<SteadyCounter>(rate);
 }
+
+SystemClock::~SystemClock() = default;
 
 int64_t SystemClock::WallMs() {
   return ReadNs(CLOCK_REALTIME) / 1000000;
@@ -69,10 +70,8 @@ int64_t SystemClock::WallUs() {
 }
 
 int64_t SystemClock::MonoNs() {
-  if (ns_per_tick_ == 0) return ReadNs(CLOCK_MONOTONIC);
-  return first_ns_ +
-         static_cast<int64_t>(static_cast<double>(static_cast<int64_t>(ReadTicks() - first_tick_)) *
-                              ns_per_tick_);
+  if (counter_ == nullptr) return ReadNs(CLOCK_MONOTONIC);
+  return counter_->NowNs([] { return ReadTicks(); });
 }
 
 uint64_t SystemEntropy::Seed() {
