@@ -22,8 +22,8 @@ class ShiftedClock:
         self.environment = {"LD_PRELOAD": library, "TORC_CLOCK_SHIFT": path,
                             "ASAN_OPTIONS": "verify_asan_link_order=0:" + os.environ.get("ASAN_OPTIONS", "")}
 
-    def set(self, shift_s):
-        """So many seconds ahead of this machine's clock, from now on."""
+    def set(self, shift_s, paused_s=0):
+        """So many seconds ahead of this machine's clock, from now on; and as if it had stood still for `paused_s`, with the leases'."""
         self.shift_s = shift_s
         with open(self.path, "r+b" if os.path.exists(self.path) else "w+b", buffering=0) as file:
-            file.write(struct.pack("=q", round(shift_s * 1e9)))
+            file.write(struct.pack("=qq", round(shift_s * 1e9), round(paused_s * 1e9)))

@@ -1,5 +1,6 @@
 #include "net/event_loop.h"
 
+#include <poll.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -79,6 +80,12 @@ void EventLoop::RunOnce(Wait wait) {
   const bool has_streams = state_->reader.BeginTurn();
   if (!has_streams) uv_run(&state_->loop, wait == Wait::kForEvent ? UV_RUN_ONCE : UV_RUN_NOWAIT);
   state_->reader.ReadSome();
+  state_->is_reading.store(false, std::memory_order_release);
+}
+
+bool EventLoop::HasUnhandledInput() const {
+  pollfd events{.fd = uv_backend_fd(&state_->loop), .events = POLLIN, .revents = 0};
+  return poll(&events, 1, 0) != 0 || state_->is_reading;
 }
 
 bool EventLoop::HasDueWork() {

@@ -46,6 +46,8 @@ class EventLoop {
   void Post(std::function<void()> work);
   // Any thread, and signal handlers: makes a RunOnce that waits return.
   void Wake();
+  // Any thread: whether a descriptor has an event, or the callback for what was read is still running.
+  bool HasUnhandledInput() const;
   // Any thread, and signal handlers: stop_requested() is true from now on, and a RunOnce that waits
   // returns.
   void RequestStop();

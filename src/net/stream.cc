@@ -63,6 +63,7 @@ void StreamState::OnAlloc(uv_handle_t* handle, size_t /*suggested*/, uv_buf_t* o
   *out = uv_buf_init(nullptr, 0);  // libuv takes it for "not now" and asks again in the next turn
   if (state->is_gathered) return;
   if (state->turn != state->loop->turn) {
+    state->loop->is_reading.store(true, std::memory_order_release);
     state->turn = state->loop->turn;
     state->turn_bytes = 0;
   }

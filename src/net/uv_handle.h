@@ -28,6 +28,7 @@ struct EventLoop::State {
   uv_poll_t wake;
   std::atomic<bool> woken = false;  // the descriptor is readable, or about to be
   std::atomic<bool> stop_requested{false};
+  std::atomic<bool> is_reading = false;  // from the first read of a RunOnce to its end
   std::mutex posted_mutex;
   std::vector<std::function<void()>> posted;  // guarded by posted_mutex
   ReadArena arena;

@@ -184,7 +184,7 @@ Status Server::StartCluster() {
       .peer_tls = [this] { return PeerTls(); },
       .has_memcached_port = options_.has_memcached_port()});
   TORC_RETURN_IF_ERROR(cluster_->Start());
-  consensus_thread_->Start(&cluster_->consensus());
+  consensus_thread_->Start(&cluster_->consensus(), &cluster_->lease_trust());
   shard_->info().Add("available", InfoSections::Shown::kByDefault,
                      [this](InfoWriter& out) { cluster_->available().Show(out); });
   return Status::Ok();

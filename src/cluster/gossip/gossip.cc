@@ -94,6 +94,12 @@ void Gossip::Handle(const GossipStart& event) {
 
 void Gossip::Handle(const GossipReceive& event) {
   if (left_ || event.from == self().id || event.from == NodeId()) return;
+  if (const int index = members_.Find(event.from); index != MemberTable::kNone) {
+    const GossipMember& sender = members_.at(index);
+    const int64_t clock_ms = event.message.wall.value() - now_.mono.value() / 1000;
+    if (sender.round_trip_us != 0 && event.message.wall != UnixMs())
+      clock_jumps_.NoteHeard({clock_ms - sender.clock_ms, sender.round_trip_us / 1000}, now_.mono);
+  }
   bool wrong_about_us = false;
   for (const GossipUpdate& update : event.message.updates) {
     std::visit([this](const auto& u) { Apply(u); }, update);

@@ -36,6 +36,7 @@
 #include <vector>
 
 #include "base/rng.h"
+#include "cluster/gossip/clock_jumps.h"
 #include "cluster/gossip/gossip_members.h"
 #include "cluster/gossip/gossip_queue.h"
 #include "cluster/gossip/gossip_suspicion.h"
@@ -133,6 +134,7 @@ class Gossip {
   bool joined() const { return joined_; }
   // Our own clock, then those of recently measured members, each as in GossipMember::clock_ms.
   std::vector<int64_t> ClocksMs(GossipNow now) const;
+  const ClockJumps& clock_jumps() const { return clock_jumps_; }
 
  private:
   static constexpr int kSelf = 0;
@@ -222,6 +224,7 @@ class Gossip {
   GossipConfig config_;
   Rng rng_;
   MemberTable members_;
+  ClockJumps clock_jumps_;
   AnnouncementBoard board_;
   BroadcastQueue queue_;
   LocalHealth health_;

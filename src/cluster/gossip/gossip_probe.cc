@@ -225,6 +225,11 @@ void Gossip::MeasureSkew(const Probe& probe, UnixMs wall) {
   const int64_t round_trip_us = std::max<int64_t>(1, now_.mono - probe.sent);
   const int64_t clock_ms = wall.value() - (now_.mono.value() - round_trip_us / 2) / 1000;
   member.measured_at = now_.mono;
+  if (member.round_trip_us != 0) {
+    clock_jumps_.NoteMeasured(
+        probe.target, {clock_ms - member.clock_ms, (round_trip_us + member.round_trip_us) / 1000},
+        static_cast<size_t>(members_.size() - 1), now_.mono);
+  }
   // A slow round trip measures poorly, so it is ignored unless the clock was set. The stored round
   // trip grows each time, so that an old measurement is eventually replaced.
   const bool was_set = std::abs(clock_ms - member.clock_ms) > round_trip_us / 1000 + 2;

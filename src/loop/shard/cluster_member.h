@@ -48,6 +48,7 @@ class ClusterMember {
   ClientId NextStandaloneClient() { return ClientId(++last_standalone_client_); }
 
   cluster::Consensus& consensus() { return *consensus_; }
+  cluster::LeaseTrust& lease_trust() { return shared_state_.lease_trust; }
   cluster::ShardGroups& groups(size_t shard) { return *groups_[shard]; }
   cluster::ShardPort& port(size_t shard) { return ports_[shard]; }
   cluster::AvailableNode& available() { return available_; }

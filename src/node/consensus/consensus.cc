@@ -94,7 +94,8 @@ void Consensus::RunNode() {
                             context_.cluster_map.policy == nullptr);
   if (mover_->memory().Look(compactor_.may_compact(), now.mono)) Drain();
   context_.TickBy(mover_->memory().due_at());
-  checks_->set_read_by(context_.shared_state->reads_by_lease ? ReadBy::kLease : ReadBy::kRound);
+  checks_->set_read_by(context_.shared_state->lease_trust.Holds(now.mono) ? ReadBy::kLease
+                                                                          : ReadBy::kRound);
   while (has_all_units && checks_->busy() && checks_->Look(context_.Mono())) Drain();
   context_.TickBy(flushes_->Look(now.mono));
   LookAtClocks(now);
@@ -373,6 +374,7 @@ void Consensus::OnAdmitted(NodeId from, const NodeAddress& source, FrameKind kin
   if (kind == FrameKind::kForward && is_small && PassToShards(from, payload)) return;
   drivers_.HoldAll();
   context_.node->Receive(from, source, kind, payload, context_.Now());
+  if (kind == FrameKind::kGossip) clocks_.FollowJumps();
   if (kind == FrameKind::kTransfer) mover_->OnTransfer(payload);
   if (kind == FrameKind::kForward) OnForwarded(from, payload);
 }

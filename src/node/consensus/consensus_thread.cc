@@ -19,8 +19,10 @@ constexpr int64_t kFormerProcessUs = 3'000'000;
 
 }  // namespace
 
-void ConsensusThread::Start(Consensus* consensus) {
+void ConsensusThread::Start(Consensus* consensus, LeaseTrust* lease_trust) {
   consensus_ = consensus;
+  lease_trust_ = lease_trust;
+  lease_trust->has_input = [loop = loop_.get()] { return loop->HasUnhandledInput(); };
   tick_ = std::make_unique<Timer>(loop_.get(), [] {});
   thread_ = std::thread([this] { Main(); });
 }
@@ -41,6 +43,7 @@ void ConsensusThread::Main() {
   ArmTimer(consensus_->Turn());
   while (!loop_->stop_requested()) {
     loop_->RunOnce(EventLoop::Wait::kForEvent);
+    if (lease_trust_->NotePass()) loop_->Wake();
     ArmTimer(consensus_->Turn());
     loop_->EndTurn();
   }

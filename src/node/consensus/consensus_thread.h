@@ -26,7 +26,8 @@ class ConsensusThread final : public DriverHost {
   ConsensusThread& operator=(const ConsensusThread&) = delete;
 
   // `consensus` has started. It must be destroyed after Stop, and before its host.
-  void Start(Consensus* consensus);
+  // Call it before the shards run.
+  void Start(Consensus* consensus, LeaseTrust* lease_trust);
   // Joins the thread, tells the other nodes, and ends the log in order.
   void Stop();
   // The certificate was changed: the bus's new connections use another context. Thread-safe.
@@ -58,6 +59,7 @@ class ConsensusThread final : public DriverHost {
   std::function<void()> fail_;
   std::unique_ptr<EventLoop> loop_;
   Consensus* consensus_ = nullptr;
+  LeaseTrust* lease_trust_ = nullptr;
   Bus* bus_ = nullptr;  // consensus_ owns it
   std::unique_ptr<Timer> tick_;
   MonoUs armed_for_{INT64_MAX};

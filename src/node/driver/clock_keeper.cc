@@ -63,6 +63,18 @@ void ClockKeeper::OnTime(NodeId from, TimeWord word) {
   }
 }
 
+void ClockKeeper::FollowJumps() {
+  const ClockJumps& jumps = context_->node->gossip().clock_jumps();
+  const int64_t until_us = jumps.doubted_until().value();
+  if (context_->shared_state->lease_trust.doubted_until_us.exchange(until_us) != until_us &&
+      jumps.has_stood_still()) {
+    Log(LogLevel::kWarning,
+        "Cluster: this machine's clock has stood still, as in a paused virtual machine. Until the "
+        "node restarts it uses no leases, and each read takes a round of messages. If that "
+        "recurs, set cluster-read-lease no");
+  }
+}
+
 void ClockKeeper::Look(GossipNow now) {
   if (now.mono < clocks_at_ || !context_->node->founded()) return;
   clocks_at_ = now.mono + kClockLookUs;

@@ -23,6 +23,8 @@ class ClockKeeper {
   // Another node asks for the time, or answers.
   void OnTime(NodeId from, TimeWord word);
   void Look(GossipNow now);
+  // After a gossip message: suspends the node's leases if its clock may have stood still.
+  void FollowJumps();
 
  private:
   std::optional<int64_t> KeptClock() const;

@@ -23,7 +23,7 @@ constexpr int64_t kLeasesSuspendedUs = 10'000'000;
 void CopyLeaseDriver::OnAsk(const RaftMessage& ask, Replica* replica, MonoUs now, Output* out) {
   const ProposalTracker& tracker = context_->Tracker(ask.group);
   if (replica->role() != Role::kPrimary || !tracker.Accepts(ask.term) ||
-      !context_->shared_state->reads_by_lease || context_->node->IsFenceDue(now))
+      !context_->shared_state->lease_trust.Holds(now) || context_->node->IsFenceDue(now))
     return;
   OfGroup& lease = leases_[ask.group.value()];
   SharedLeases::OfPartition& shared = shared_->Of(tracker.partition());

@@ -64,8 +64,10 @@ Replica* GroupDriver::Handle(ToConsensus& message, MonoUs now, Output* out) {
     tracker.AwaitAll(message.number, replica->committed());
     return nullptr;
   } else {
-    const ReadBy by = context_->shared_state->reads_by_lease ? ReadBy::kLease : ReadBy::kRound;
-    replica->Read(Token(message.number), by, context_->Mono(), out);
+    const MonoUs read_at = context_->Mono();
+    const bool is_trusted = context_->shared_state->lease_trust.Holds(read_at);
+    replica->Read(Token(message.number), is_trusted ? ReadBy::kLease : ReadBy::kRound, read_at,
+                  out);
   }
   return replica;
 }

@@ -142,8 +142,7 @@ Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, c
                                                                 PartitionId partition) {
   if (command.Has(kWrite)) return std::min(state_->replies.wanted(), WriteCopies::kMost);
   const bool is_early = command.reads_one_key && calls_->local_reads().MayCommitLate(partition) &&
-                        command.is_plain && hint.text.data() != nullptr &&
-                        state_->parts.options->reads_by_lease &&
+                        command.is_plain && hint.text.data() != nullptr && state_->TrustsLeases() &&
                         !state_->GroupOf(partition).tail.MayHaveChanged(hint.text);
   if (is_early) state_->replies.touched().set_has_early_read(true);
   return is_early ? WriteCopies::kOne : WriteCopies::kMost;

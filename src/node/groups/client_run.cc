@@ -15,8 +15,8 @@ uint64_t ClientRun::End(bool is_told) {
   }
   // Publish the setting before the reply to CONFIG SET, and before any read that depends on it.
   const bool reads_by_lease = state_->parts.options->reads_by_lease;
-  if (state_->shared().reads_by_lease != reads_by_lease)
-    state_->shared().reads_by_lease = reads_by_lease;
+  if (state_->shared().lease_trust.is_configured != reads_by_lease)
+    state_->shared().lease_trust.is_configured = reads_by_lease;
   if (replies.touched().list().empty() && metadata_->unawaited_count() == 0 &&
       !state_->available.waits().awaits())
     return 0;

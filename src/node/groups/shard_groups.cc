@@ -37,6 +37,7 @@ void ShardGroups::Join(const std::vector<ShardGroups*>& shards) {
 }
 
 bool ShardGroups::BeginTurn(bool has_cold_news) {
+  state_.ForgetTrust();
   if (has_cold_news) {
     inbox_.NoteColdReads();
     state_.saver.NoteColdReads();

@@ -55,7 +55,7 @@ MonoUs KeyLeases::EndOfLease(DbIndex db, const KeyRef& key, MonoUs now) const {
   const ShardGroupsParts& parts = state.parts;
   const bool is_open = participant_->Serves(key.partition) && !IsClosed(key.partition) &&
                        now.value() >= parts.shared_state->leases_keys_from_us &&
-                       parts.options->reads_by_lease && parts.live->hot_key_reads_per_s > 0 &&
+                       link_->state().TrustsLeases() && parts.live->hot_key_reads_per_s > 0 &&
                        !parts.shard->services().process->monitors->any() &&
                        db.value() < DatabasesOfNode(parts.options->command);
   if (!is_open || state.locks.IsWanted(key.partition, key.hash) ||

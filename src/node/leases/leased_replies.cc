@@ -64,7 +64,7 @@ bool LeasedReplies::Answer(Session& session, const Command& command, Argv argv) 
   HotKey& key = *hot;
   const ShardGroupsParts& parts = link_->state().parts;
   Services& services = parts.shard->services();
-  if (key.db != session.db || key.text != argv[1] || !parts.options->reads_by_lease ||
+  if (key.db != session.db || key.text != argv[1] || !link_->state().TrustsLeases() ||
       services.process->monitors->any())
     return false;
   const MonoUs now = link_->now();

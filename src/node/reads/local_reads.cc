@@ -89,7 +89,7 @@ bool LocalReads::CoversQueue(const Session& session) const {
 
 bool LocalReads::IsLeased(PartitionId partition, MonoUs now) const {
   if (IsPlanted(DriverBug::kCopyLeaseNeverLapses)) now = MonoUs(0);
-  return now.value() < shared_->Of(partition).held_until_us;
+  return now.value() < shared_->Of(partition).held_until_us && state_->TrustsLeases();
 }
 
 // The lease is read before the notices: the driver sets them in the other order.
@@ -200,7 +200,8 @@ bool LocalReads::AdmitQueue(const Session& session) {
 // Each key has been current since before the first was judged, so all are current at that instant.
 bool LocalReads::AdmitKeys(DbIndex db, MonoUs now) {
   const auto is_proven = [&](const Key& key) {
-    return key.is_copy || state_->shared().LeaseHolds(key.ref.partition, now);
+    return key.is_copy ||
+           (state_->shared().LeaseHolds(key.ref.partition, now) && state_->TrustsLeases());
   };
   if (!std::ranges::all_of(keys_, is_proven)) return false;
   Open(db, now);

@@ -97,7 +97,8 @@ void LocalReads::Answer(const CallMessage& read) {
       ages.Keep(state_->groups.size(), now);
       changed_by = std::max(changed_by, ages.ChangedBy(key.ref));
       // Without a lease the answer waits until the group has confirmed its leader.
-      if (!key.is_copy && !state_->shared().LeaseHolds(key.ref.partition, now))
+      if (!key.is_copy &&
+          !(state_->shared().LeaseHolds(key.ref.partition, now) && state_->TrustsLeases()))
         state_->replies.touched().Add(key.ref.partition);
     }
     answer.age_us = static_cast<uint64_t>(now - changed_by);

@@ -9,7 +9,7 @@ namespace torc::cluster {
 
 void ReplyWaits::TouchAfterRead(const PartitionSet& partitions) {
   const MonoUs now = state_.now();
-  const bool reads_by_lease = state_.parts.options->reads_by_lease;
+  const bool reads_by_lease = state_.TrustsLeases();
   for (const PartitionId partition : partitions) {
     if (!reads_by_lease || !state_.shared().LeaseHolds(partition, now)) touched_.Add(partition);
   }
@@ -39,8 +39,8 @@ size_t ReplyWaits::CountAwaited() {
   touched_.EraseIf([&](PartitionId partition) {
     const LocalGroup& group = state_.GroupOf(partition);
     const bool wants_one = touched_.awaited(partition) == WriteCopies::kOne;
-    const bool has_lease = (state_.parts.options->reads_by_lease || wants_one) &&
-                           state_.shared().LeaseHolds(partition, now);
+    const bool has_lease =
+        (wants_one || state_.TrustsLeases()) && state_.shared().LeaseHolds(partition, now);
     if (group.leading && !has_lease) unproven_.push_back(partition);
     const bool is_enough = has_lease && (wants_one || IsPlanted(DriverBug::kReplyBeforeCommit));
     return !group.leading || group.proposed <= group.committed || is_enough;

@@ -64,6 +64,12 @@ void ShardState::ShareSettings() {
        .disk_limit_bytes = may_evict && has_tier ? tier->shared().limit_bytes() : 0});
 }
 
+void ShardState::JudgeLeases() const {
+  LeaseTrust& trust = shared().lease_trust;
+  if (parts.options->reads_by_lease) trust.AwaitPeers();
+  trusts_leases_ = trust.Holds(now());
+}
+
 void ShardState::Join(std::vector<ShardState*> shards) {
   shards_ = std::move(shards);
   for (const PartitionId partition : PartitionSet::All(groups.size()))

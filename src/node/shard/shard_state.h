@@ -6,6 +6,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -75,6 +76,13 @@ class ShardState {
   SharedNodeState& shared() const { return *parts.shared_state; }
   const ClusterMap& map() const { return groups.map(); }
   MonoUs now() const { return parts.now(); }
+  // Whether what has been read from clients so far may be answered from leases (LeaseTrust).
+  bool TrustsLeases() const {
+    if (!trusts_leases_.has_value()) JudgeLeases();
+    return *trusts_leases_ && parts.options->reads_by_lease;
+  }
+  // Call it when the shard has read its sockets.
+  void ForgetTrust() { trusts_leases_.reset(); }
   int64_t NowS() const { return parts.clock->WallMs() / 1000; }
   PartitionId PartitionOfSlot(int slot) const;
   // How long a command waits for its partition to get a leader, and whether that has passed already.
@@ -125,10 +133,12 @@ class ShardState {
   MetadataHold metadata_hold{&post};
 
  private:
+  void JudgeLeases() const;
   bool Borrows(const ShardState& other) const;
 
   std::vector<ShardState*> shards_{this};
   std::vector<ShardState*> owners_ = std::vector(groups.size(), this);  // by partition
+  mutable std::optional<bool> trusts_leases_;
 };
 
 }  // namespace torc::cluster

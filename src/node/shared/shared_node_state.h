@@ -17,6 +17,7 @@
 #include "node/shared/cluster_options.h"
 #include "node/shared/copy_faults.h"
 #include "node/shared/former_leads.h"
+#include "node/shared/lease_trust.h"
 #include "node/shared/message_backlog.h"
 #include "node/shared/shared_leases.h"
 #include "node/shared/shared_load.h"
@@ -121,10 +122,10 @@ class SharedNodeState {
   SharedWindow window;
   // Writes of available keys have their own: `window` stays full while strong ones lack a majority.
   SharedWindow available_window;
-  std::atomic<int64_t> behind_at_us = 0;             // when a shard last had a long backlog
-  std::atomic<bool> has_redirected = false;          // set by the shards; reset by a leaving node
-  Posted<LiveSettings> settings;                     // set by the first shard
-  std::atomic<bool> reads_by_lease = true;           // set by the shards: cluster-read-lease
+  std::atomic<int64_t> behind_at_us = 0;     // when a shard last had a long backlog
+  std::atomic<bool> has_redirected = false;  // set by the shards; reset by a leaving node
+  Posted<LiveSettings> settings;             // set by the first shard
+  LeaseTrust lease_trust;
   std::atomic<bool> awaits_seed = false;             // the hash seed in `settings` is not final yet
   std::atomic<int64_t> text_kept_at_us = INT64_MIN;  // last commit of a local metadata change
   ChangeHistory changes;
