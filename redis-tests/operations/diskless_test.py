@@ -26,7 +26,8 @@ class Diskless(cache_case.CacheTest):
         client = self.client()
         self.assertEqual(self.nodes[0].call("ACL", "SETUSER", "app", "on", "nopass"), "OK")
         self.assertEqual(self.nodes[0].call("SADD", "cart:1", "apple"), 1)
-        self.assertEqual(self.nodes[1].call("CONFIG", "SET", "appendonly", "yes"), "OK")  # without effect, as in the file
+        with self.assertRaisesRegex(ReplyError, "needs 'cluster-durability os'"):
+            self.nodes[1].call("CONFIG", "SET", "appendonly", "yes")
         for _ in range(70):  # more than a log on disk holds before its first checkpoint
             client.call("SET", "large", "x" * (1 << 20))
         self.assertEqual([os.listdir(node.folder) for node in self.nodes], [["log"]] * 3)

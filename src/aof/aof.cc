@@ -42,26 +42,50 @@ void Aof::ReleaseDirectory() {
   if (thread_ == nullptr && loader_ == nullptr && rewriting_ == nullptr) directory_.reset();
 }
 
-Status Aof::BeginLoad() {
-  TORC_RETURN_IF_ERROR(OpenDirectory());
-  if (parts_.options->enabled) {
+Status Aof::BeginAtStart(const LogMark::Start& start) {
+  const AofOptions& options = *parts_.options;
+  const AofDirectory unopened(parts_.disk, {options.directory_name, options.file_name});
+  const auto manifest = parts_.disk->Open(unopened.ManifestPath(), Disk::Mode::kRead);
+  const bool has_manifest = manifest.status().code() != StatusCode::kNotFound;
+  if (!options.enabled && (!has_manifest || !Mark().PrefersLog(start))) {
+    if (has_manifest) Mark().Write(LogMark::State::kLeft);
+    return parts_.snapshots->BeginLoad();
+  }
+  if (Status opened = OpenDirectory(); !opened.ok()) {
+    if (start.is_log_asked_for || has_manifest) return opened;
+    return std::move(opened).WithContext(
+        "A server keeps a log unless it has 'appendonly no', and needs a dir of its own for that");
+  }
+  if (start.is_log_asked_for) {
     const auto taken_over = directory_->TakeOverSingleFile(".");
     if (!taken_over.ok()) return taken_over.status();
     if (*taken_over) {
       Log(LogLevel::kNotice,
           "The append only file '%s' of an older Redis is taken over: it was moved into '%s'",
-          parts_.options->file_name.c_str(), parts_.options->directory_name.c_str());
-    }
-    if (!directory_->has_log()) {
-      TORC_RETURN_IF_ERROR(parts_.snapshots->BeginLoad());
-      if (parts_.snapshots->loading()) {
-        Log(LogLevel::kNotice,
-            "There is no append only file yet: the snapshot is loaded, and the log begins with it");
-        directory_.reset();
-        return Status::Ok();
-      }
+          options.file_name.c_str(), options.directory_name.c_str());
     }
   }
+  const bool has_log = directory_->has_log();
+  if (!has_log || !Mark().PrefersLog(start)) {
+    TORC_RETURN_IF_ERROR(parts_.snapshots->BeginLoad());
+    if (parts_.snapshots->loading()) {
+      Log(LogLevel::kNotice, "%s: the snapshot is loaded, and the log begins with it",
+          has_log ? "The append only file is older than the snapshot"
+                  : "There is no append only file yet");
+      directory_.reset();
+      return Status::Ok();
+    }
+  }
+  if (!options.enabled) {
+    Log(LogLevel::kWarning,
+        "'appendonly' is 'no', but the append only file in %s has the latest changes: it is "
+        "loaded, and not written to",
+        options.directory_name.c_str());
+  }
+  return BeginLoad();
+}
+
+Status Aof::BeginLoad() {
   std::vector<std::string> paths;
   const AofManifest& manifest = directory_->manifest();
   if (manifest.base) paths.push_back(directory_->PathOf(*manifest.base));
@@ -73,19 +97,6 @@ Status Aof::BeginLoad() {
   parts_.shard->gate().loading = true;
   if (parts_.options->enabled && !paths.empty()) SyncBeside(std::move(paths));
   return Status::Ok();
-}
-
-void Aof::TellUnused() const {
-  const AofOptions& options = *parts_.options;
-  const AofDirectory directory(parts_.disk, {options.directory_name, options.file_name});
-  const auto manifest = parts_.disk->Open(directory.ManifestPath(), Disk::Mode::kRead);
-  if (manifest.status().code() == StatusCode::kNotFound) return;
-  Log(LogLevel::kWarning,
-      "'appendonly' is 'no': the append only file in %s is neither loaded nor written. CONFIG SET "
-      "appendonly yes begins it anew; a start with 'appendonly yes' would load it as it is, "
-      "without "
-      "what is written from now on",
-      options.directory_name.c_str());
 }
 
 Status Aof::BeginWithDataSet() {
@@ -184,6 +195,7 @@ bool Aof::LoadSlice() {
   const double elapsed_s = static_cast<double>(parts_.clock->MonoNs() - progress.started_ns) / 1e9;
   const Status begun = parts_.options->enabled ? BeginWriting() : Status::Ok();
   if (begun.ok()) {
+    Mark().Write(parts_.options->enabled ? LogMark::State::kCurrent : LogMark::State::kLeft);
     Log(LogLevel::kNotice,
         "DB loaded from append only file: %.3f seconds, %llu commands and keys, %s", elapsed_s,
         static_cast<unsigned long long>(progress.commands),
@@ -247,7 +259,7 @@ Status Aof::Switch() {
   if (parts_.options->enabled == enabled()) return Status::Ok();
   if (!parts_.options->enabled) {
     Close();
-    TellUnused();
+    Mark().Write(LogMark::State::kLeft);
     return Status::Ok();
   }
   CancelRewrite();
@@ -280,6 +292,7 @@ Status Aof::ReloadNow() {
   if (needs_base_) return Status::Unavailable("the log's base is still being written");
   Close();
   parts_.snapshots->EmptyDataSet();
+  if (directory_ == nullptr) TORC_RETURN_IF_ERROR(OpenDirectory());
   TORC_RETURN_IF_ERROR(BeginLoad());
   while (loading()) LoadSlice();
   return load_failed_ ? Status::Unavailable("the log could not be loaded") : Status::Ok();

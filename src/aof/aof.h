@@ -17,6 +17,7 @@
 #include "aof/aof_loader.h"
 #include "aof/aof_options.h"
 #include "aof/aof_thread.h"
+#include "aof/log_mark.h"
 #include "aof/logged_shard.h"
 #include "command/persistence.h"
 #include "engine/background_work.h"
@@ -52,12 +53,9 @@ class Aof final : public AofControl, public BackgroundWork {
   Aof(const Aof&) = delete;
   Aof& operator=(const Aof&) = delete;
 
-  // At start, if the log is switched on: takes the directory and begins to load. Where there is no
-  // log yet but a snapshot, that is loaded, and whoever hears of its end calls BeginWithDataSet.
-  Status BeginLoad();
-  // While the log is switched off: tells of one that lies in the directory, if there is one. It gets
-  // old unnoticed, and who starts with it again loses what was written since.
-  void TellUnused() const;
+  // At start: begins to load the newer of log and snapshot. If that is the snapshot and the log is
+  // switched on, whoever hears of its end calls BeginWithDataSet.
+  Status BeginAtStart(const LogMark::Start& start);
   // Begins a log with what there is. Until its base is durable nobody is served: what was written
   // meanwhile would stand on nothing.
   Status BeginWithDataSet();
@@ -90,6 +88,9 @@ class Aof final : public AofControl, public BackgroundWork {
   Status ReloadNow() override;
 
  private:
+  // Takes the directory and begins to load the log.
+  Status BeginLoad();
+  LogMark Mark() const { return {parts_.disk, parts_.options}; }
   struct EarlySync {
     bool done = false;
     Status status;

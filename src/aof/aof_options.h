@@ -12,7 +12,7 @@
 namespace torc {
 
 struct AofOptions {
-  bool enabled = false;
+  bool enabled = true;
   FsyncPolicy fsync = FsyncPolicy::kEverySecond;
   std::string file_name = "appendonly.aof";
   std::string directory_name = "appendonlydir";

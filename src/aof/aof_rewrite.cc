@@ -158,7 +158,7 @@ void Aof::FinishRewrite(const Status& status) {
   } else {
     ++rewrites_;
     failures_in_row_ = 0;
-    needs_base_ = false;
+    if (std::exchange(needs_base_, false)) Mark().Write(LogMark::State::kCurrent);
     base_bytes_ = earlier_bytes_ = rewriting->job->file_bytes();
     bytes_at_rewrite_ = CurrentBytes();
     Log(LogLevel::kNotice,

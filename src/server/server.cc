@@ -35,6 +35,12 @@ constexpr int64_t kReservedPerShard = 8;
 // In a cluster it has a second loop, and streams to other nodes.
 constexpr int64_t kReservedPerClusterShard = 32;
 
+// The inverse of the manual's rule: a process takes up to 1.33 times maxmemory, and 20 MB.
+int64_t UsualMemoryLimit(size_t machine_bytes) {
+  constexpr size_t kBesideBytes = size_t{20} << 20;
+  return static_cast<int64_t>((machine_bytes - std::min(machine_bytes / 2, kBesideBytes)) / 4 * 3);
+}
+
 std::string ResolvedPath(const std::string& path) {
   char resolved[PATH_MAX];
   return realpath(path.c_str(), resolved) == nullptr ? path : std::string(resolved);
@@ -44,6 +50,8 @@ std::string ResolvedPath(const std::string& path) {
 
 Server::Server() : types_(AllTypes()) {
   RegisterAllCommands(commands_);
+  engine_options_.machine_memory_bytes = MachineMemoryBytes();
+  engine_options_.memory_max = UsualMemoryLimit(engine_options_.machine_memory_bytes);
   DeclareEngineOptions(config_, &engine_options_);
   DeclareSnapshotSettings(config_, &snapshot_settings_);
   DeclareSavePoints(config_, &snapshot_settings_.save_points);
@@ -57,16 +65,17 @@ Server::Server() : types_(AllTypes()) {
                                 return Status::Ok();
                               return Status::IoError(std::strerror(errno));
                             }});
-  DeclareAofOptions(
-      config_, &append_log_options_,
-      {.switched =
-           [this] {
-             // A cluster has its own log.
-             if (cluster_clock_ != nullptr) append_log_options_.enabled = false;
-             return append_log_ ? append_log_->Switch() : Status::Ok();
-           },
-       .policy_changed =
-           [this] { return append_log_ ? append_log_->ApplyPolicy() : Status::Ok(); }});
+  DeclareAofOptions(config_, &append_log_options_,
+                    {.switched =
+                         [this] {
+                           if (cluster_clock_ != nullptr) return FollowLogOptionsInCluster();
+                           return append_log_ ? append_log_->Switch() : Status::Ok();
+                         },
+                     .policy_changed =
+                         [this] {
+                           if (cluster_clock_ != nullptr) return FollowLogOptionsInCluster();
+                           return append_log_ ? append_log_->ApplyPolicy() : Status::Ok();
+                         }});
   DeclareReplicationOptions(config_, &replication_options_, [this] {
     return replication_ ? replication_->ApplyOptions() : Status::Ok();
   });
@@ -114,7 +123,8 @@ Status Server::Configure(const CommandLine& command_line) {
   TORC_RETURN_IF_ERROR(users_.Settle(files, options_.working_directory));
   users_.NoteIncluded(included);
   included_ = ValuesOfIncluded(included, config_);
-  engine_options_.machine_memory_bytes = MachineMemoryBytes();
+  if (!config_.WasGiven("appendonly") && snapshot_settings_.save_points.empty())
+    append_log_options_.enabled = false;
   return CheckPools(engine_options_, cluster_options_.enabled);
 }
 
@@ -276,9 +286,10 @@ Status Server::Start() {
   StartDelayedFlush();
   Log(LogLevel::kNotice, "Server initialized, PID: %d", static_cast<int>(getpid()));
   if (cluster_ == nullptr) {
-    if (!append_log_options_.enabled) append_log_->TellUnused();
-    TORC_RETURN_IF_ERROR(append_log_options_.enabled ? append_log_->BeginLoad()
-                                                     : snapshots_->BeginLoad());
+    TORC_RETURN_IF_ERROR(append_log_->BeginAtStart(
+        {.snapshot_path = snapshot_settings_.file_name,
+         .is_log_asked_for = append_log_options_.enabled && config_.WasGiven("appendonly"),
+         .saves_snapshots = !snapshot_settings_.save_points.empty()}));
   }
   const bool loads = append_log_->loading() || snapshots_->loading();
   if (cluster_ == nullptr && !loads) replication_->Start({});
@@ -419,8 +430,7 @@ void Server::OnLoaded(const Status& status) {
   }
   if (outcome.ok()) {
     // The log says nothing of a place in another server's stream.
-    const bool from_snapshot = !append_log_options_.enabled;
-    replication_->Start(from_snapshot ? snapshots_->last_load() : RdbLoadStats());
+    replication_->Start(append_log_options_.enabled ? RdbLoadStats() : snapshots_->last_load());
     return LogReady();
   }
   Log(LogLevel::kWarning, "Fatal error loading the data set: %s. Exiting.",

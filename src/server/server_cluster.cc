@@ -76,6 +76,26 @@ Status Server::CheckNothingIsPassedOver() {
   return Status::Ok();
 }
 
+Status Server::ObeyDurabilityLines() {
+  const bool is_off = config_.WasGiven("appendonly") && !append_log_options_.enabled;
+  const cluster::AskedDurability asked = {
+      .log = config_.WasGiven("appendonly") && append_log_options_.enabled,
+      .sync = !is_off && append_log_options_.fsync == FsyncPolicy::kAlways,
+      .snapshots = config_.WasGiven("save") && !snapshot_settings_.save_points.empty(),
+      .replicas = replication_options_.lag_max_s == 0 ? 0 : replication_options_.replicas_to_write};
+  if (asked.sync && !config_.WasGiven("cluster-durability")) {
+    cluster_options_.durability = cluster::DurabilitySetting::kDisk;
+    Log(LogLevel::kNotice, "Cluster: 'appendfsync always' means 'cluster-durability disk'");
+  }
+  return cluster::CheckDurability(cluster_options_, asked);
+}
+
+Status Server::FollowLogOptionsInCluster() {
+  return cluster::CheckDurability(cluster_options_,
+                                  {.log = std::exchange(append_log_options_.enabled, false),
+                                   .sync = append_log_options_.fsync == FsyncPolicy::kAlways});
+}
+
 Status Server::PrepareCluster() {
   TORC_RETURN_IF_ERROR(ResolveFurtherPorts(options_.port, tls_.port(), &cluster_options_));
   if (!cluster_options_.enabled) {
@@ -104,6 +124,7 @@ Status Server::PrepareCluster() {
   const int64_t http_port = AbsolutePort(options_.http_port, options_.port);
   TORC_RETURN_IF_ERROR(cluster::CheckClusterPorts(
       cluster_options_, {.port = options_.port, .tls_port = tls_.port(), .http_port = http_port}));
+  TORC_RETURN_IF_ERROR(ObeyDurabilityLines());
   if (!cluster::IsDiskless(cluster_options_)) TORC_RETURN_IF_ERROR(CheckNothingIsPassedOver());
   cluster_clock_ = std::make_unique<cluster::ClusterClock>(&clock_);
   engine_options_.keyspace.partition_count = static_cast<int>(cluster_options_.partitions);

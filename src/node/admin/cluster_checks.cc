@@ -128,4 +128,23 @@ std::vector<std::string> LikelyMistakes(const ClusterOptions& options,
   return mistakes;
 }
 
+Status CheckDurability(const ClusterOptions& options, const AskedDurability& asked) {
+  using enum DurabilitySetting;
+  const auto needs = [](const std::string& line, const std::string& setting) {
+    return Status::InvalidArgument("in a cluster '" + line + "' needs " + setting +
+                                   ": start the nodes with that, or do without it");
+  };
+  if (asked.sync && options.durability != kDisk)
+    return needs("appendfsync always", "'cluster-durability disk'");
+  if (asked.log && options.durability < kOs)
+    return needs("appendonly yes", "'cluster-durability os' or 'disk'");
+  if (asked.snapshots && options.durability == kNone)
+    return needs("save", "another cluster-durability than 'none'");
+  const int64_t replicas = options.write_copies == WriteCopies::kOne ? 0 : options.copies / 2;
+  if (asked.replicas <= replicas) return Status::Ok();
+  return needs("min-replicas-to-write " + std::to_string(asked.replicas),
+               "'cluster-copies " + std::to_string(2 * asked.replicas + 1) +
+                   "', and a majority for each write");
+}
+
 }  // namespace torc::cluster

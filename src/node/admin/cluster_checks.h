@@ -26,4 +26,14 @@ Status CheckClusterPorts(const ClusterOptions& options, const ClientPorts& ports
 std::vector<std::string> LikelyMistakes(const ClusterOptions& options,
                                         std::span<const std::string> bind);
 
+// What the directives of a single server ask for.
+struct AskedDurability {
+  bool log = false;        // appendonly yes
+  bool sync = false;       // appendfsync always
+  bool snapshots = false;  // save
+  int64_t replicas = 0;    // min-replicas-to-write
+};
+// An error if the cluster's own directives give less.
+Status CheckDurability(const ClusterOptions& options, const AskedDurability& asked);
+
 }  // namespace torc::cluster
