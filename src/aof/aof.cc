@@ -76,6 +76,7 @@ Status Aof::BeginAtStart(const LogMark::Start& start) {
       return Status::Ok();
     }
   }
+  was_loaded_ = has_log && Mark().Read() != LogMark::State::kLeft;
   if (!options.enabled) {
     Log(LogLevel::kWarning,
         "'appendonly' is 'no', but the append only file in %s has the latest changes: it is "

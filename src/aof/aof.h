@@ -167,6 +167,7 @@ class Aof final : public AofControl, public BackgroundWork {
   bool load_failed_ = false;  // the last one
   bool needs_base_ = false;   // switched on: what is logged stands on nothing yet
   bool begins_ = false;       // and nobody is served before it does
+  bool was_loaded_ = false;   // the start has found a log that was in use to the end
   bool scheduled_ = false;    // a rewrite, behind the snapshot under way
   bool last_rewrite_ok_ = true;
   int64_t last_rewrite_s_ = -1;

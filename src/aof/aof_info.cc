@@ -11,6 +11,7 @@ void Aof::WriteInfo(InfoWriter& out) const {
   const int64_t rewriting_s =
       rewriting_ == nullptr ? -1 : (parts_.clock->WallMs() - rewriting_->began_ms) / 1000;
   out.Field("aof_enabled", thread_ != nullptr ? 1 : 0);
+  out.Field("aof_was_loaded", was_loaded_ ? 1 : 0);
   out.Field("aof_rewrite_in_progress", rewrites() ? 1 : 0);
   out.Field("aof_rewrite_scheduled",
             (scheduled_ && !first_sync_) || (lacks_base() && !rewrites()) ? 1 : 0);

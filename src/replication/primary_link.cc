@@ -56,12 +56,15 @@ size_t StartOfCommand(std::string_view bytes, const RequestBatch& batch, size_t 
   return end - batch.commands[index].wire_bytes;
 }
 
+bool HasNoKeys(const Services& services) {
+  const auto is_empty = [](const Keyspace* shard) { return shard->NonEmptyDatabases().empty(); };
+  return std::ranges::all_of(services.process->dataset->shards(), is_empty);
+}
+
 // With a disk tier the copy may be larger than memory.
 bool LoadsFromMemory(DisklessLoad when, const Services& services) {
   if (when == DisklessLoad::kNever || services.keyspace->tier() != nullptr) return false;
-  const auto is_empty = [](const Keyspace* shard) { return shard->NonEmptyDatabases().empty(); };
-  return when == DisklessLoad::kAlways ||
-         std::ranges::all_of(services.process->dataset->shards(), is_empty);
+  return when == DisklessLoad::kAlways || HasNoKeys(services);
 }
 
 }  // namespace
@@ -169,6 +172,8 @@ void PrimaryLink::Lose(const std::string& why) {
   }
   told_failure_ = followed ? "" : why;
   if (followed) lost_ns_ = NowNs();
+  if (followed) followed_until_ns_ = heard_ns_;
+  past_.reset();
   connector_.Cancel();
   stream_.Close();
   receiver_.reset();
@@ -195,6 +200,10 @@ void PrimaryLink::Greet() {
     } else {
       SendCommand(std::vector<std::string_view>{"AUTH", options.user, options.password});
     }
+  }
+  if (followed_until_ns_.has_value() && !options.accepts_data_loss) {
+    SendCommand(std::vector<std::string_view>{"INFO"});
+    asked_.push_back("INFO");
   }
   const int64_t port = options.announced_port > 0 ? options.announced_port : parts_.own_port();
   const DecimalText port_text(port);
@@ -244,12 +253,41 @@ bool PrimaryLink::ReadAnswers() {
     const std::string answer(line);
     input_.Consume(input_.view().find('\n') + 1);
     if (!ReadAnswer(answer)) return false;
-    if (asked_.empty() && phase_ == Phase::kGreets) AskForChanges();
+    if (!asked_.empty() || phase_ != Phase::kGreets) continue;
+    holds_out_ = WouldLoseData();
+    if (holds_out_) {
+      Lose(
+          "it has restarted with less data than this replica has, which therefore keeps its own. "
+          "Make this server the primary with REPLICAOF NO ONE, or repeat REPLICAOF to give its "
+          "data up");
+      return false;
+    }
+    AskForChanges();
   }
   return !input_.empty();
 }
 
+bool PrimaryLink::WouldLoseData() const {
+  if (!past_.has_value() || HasNoKeys(parts_.shard->services())) return false;
+  return past_->HasGoneBack({.history_id = parts_.history->id(),
+                             .position = parts_.stream->end(),
+                             .away_s = (NowNs() - *followed_until_ns_) / kNsPerS});
+}
+
+// The text ends where the next answer begins.
+bool PrimaryLink::ReadInfo(std::string_view line) {
+  const bool is_answer = line.starts_with('+') || line.starts_with('-');
+  if (!is_answer) {
+    if (!past_.has_value()) past_.emplace();
+    past_->ReadLine(line);
+    return true;
+  }
+  asked_.erase(asked_.begin());
+  return !past_.has_value();
+}
+
 bool PrimaryLink::ReadAnswer(std::string_view line) {
+  if (asked_.front() == "INFO" && ReadInfo(line)) return true;
   const std::string_view question = asked_.front();
   asked_.erase(asked_.begin());
   if (question == "PSYNC") return ReadPlace(line);

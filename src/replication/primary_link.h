@@ -30,6 +30,7 @@
 #include "replication/change_stream.h"
 #include "replication/copy_receiver.h"
 #include "replication/history.h"
+#include "replication/primary_past.h"
 #include "replication/replication_options.h"
 #include "resp/request_batch.h"
 #include "resp/request_parser.h"
@@ -87,6 +88,8 @@ class PrimaryLink final : public StreamHandler {
   void AskToTakeOver() { takes_over_ = true; }
   // It will not: whoever asked goes on as before.
   bool refused_to_take_over() const { return refused_to_take_over_; }
+  // The primary has gone back in time, so the replica keeps its data and does not follow.
+  bool holds_out() const { return holds_out_; }
 
   bool HasStep() const;
   bool Step();
@@ -124,6 +127,9 @@ class PrimaryLink final : public StreamHandler {
   bool ReadAnswers();
   bool ReadAnswer(std::string_view line);
   bool ReadPlace(std::string_view line);
+  // Returns whether the line belongs to the answer to INFO.
+  bool ReadInfo(std::string_view line);
+  bool WouldLoseData() const;
   bool ReceiveCopy();
   Progress CopyProgress() const;
   void LoadCopy();
@@ -145,6 +151,9 @@ class PrimaryLink final : public StreamHandler {
   bool abandoned_ = false;
   bool takes_over_ = false;
   bool refused_to_take_over_ = false;
+  bool holds_out_ = false;
+  std::optional<int64_t> followed_until_ns_;  // when it last heard of the primary that it followed
+  std::optional<PrimaryPast> past_;           // from the INFO of this connection
   bool place_is_known_;
   bool has_news_ = false;
   std::optional<uint64_t> awaits_tier_;  // the next commands wait until Tier::wake_count is another

@@ -43,6 +43,7 @@ void PrimaryLink::WriteInfo(InfoWriter& out) const {
   }
   if (phase_ == Phase::kGetsCopy) out.Field("progress_copy_in", CopyProgress().InfoValue());
   if (!follows()) out.Field("master_link_down_since_seconds", (now_ns - lost_ns_) / kNsPerS);
+  if (holds_out_) out.Field("master_has_lost_data", 1);
 }
 
 }  // namespace torc

@@ -145,7 +145,8 @@ bool Replication::Follow(std::string_view host, int64_t port) {
     if (link_ != nullptr) StopFollowing();
     return true;
   }
-  if (link_ != nullptr && EqualsIgnoreCase(link_->host(), host) && link_->port() == port) {
+  if (link_ != nullptr && EqualsIgnoreCase(link_->host(), host) && link_->port() == port &&
+      !link_->holds_out()) {
     return false;
   }
   BeginFollowing(std::string(host), port);

@@ -68,6 +68,7 @@ void DeclareReplicationOptions(ConfigRegistry& config, ReplicationOptions* optio
                &options->serves_stale_data, changed);
   config.Memory({.name = "repl-backlog-size", .min = 1}, &options->backlog_bytes, changed);
   config.Integer({.name = "repl-backlog-ttl"}, &options->backlog_s);
+  config.YesNo({.name = "replica-accept-data-loss"}, &options->accepts_data_loss);
   config.YesNo({.name = "repl-diskless-sync"}, &options->may_stream_copy);
   config.Enum({.name = "repl-diskless-load"}, kDisklessLoads, &options->diskless_load);
   config.Integer({.name = "shutdown-timeout", .max = kMaxInt}, &options->shutdown_timeout_s);

@@ -28,7 +28,8 @@ struct ReplicationOptions {
   int64_t priority = 100;      // for Sentinel: the lowest takes over first, 0 never
   bool read_only = true;
   bool serves_stale_data = true;
-  bool may_stream_copy = true;  // repl-diskless-sync
+  bool accepts_data_loss = false;  // it follows a primary that has restarted with less
+  bool may_stream_copy = true;     // repl-diskless-sync
   DisklessLoad diskless_load = DisklessLoad::kNever;
   int64_t backlog_bytes = 1 << 20;
   int64_t shutdown_timeout_s = 10;  // a server that ends waits so long for its replicas
