@@ -83,6 +83,7 @@ class Draining(Operated):
         self.assertEqual(node.figures("INFO", "everything")["available_items"], "0")
         self.says(0, "may be stopped", "drain", at(node))
         self.says(1, "no member", "drain", at(node), "--cancel")
+        self.says(1, "drain it anyway with --force", "drain", at(self.nodes[2]))
         node.kill()
         self.assertNotIn(at(node), self.says(0, "16 safe", "status", at(self.nodes[0])))
         self.check(self.client())

@@ -1,24 +1,28 @@
 """Moves a node's data to the other nodes, and waits until it has left the cluster. The cluster keeps serving.
 
+It is refused if fewer nodes than copies would remain, or if the others lack the memory, unless --force is given.
 The exit status is 0 once the node may be stopped. To wait again after an interruption, repeat the command.
 """
 from __future__ import annotations
 
 import time
 
-from copying.link import Address, Login
+from copying.link import Address, Login, ReplyError
 from operating.node import Failure, Node, first_that_answers, polls
 
 PROGRESS_S = 5
 
 
-def run(address: Address, login: Login, timeout_s: float, is_guarded: bool = False) -> int:
+def run(address: Address, login: Login, timeout_s: float, is_guarded: bool = True) -> int:
     node = first_that_answers([address], login)
     node_id = node.ask("CLUSTER", "MYID").decode()
     if not node.health()["nodes"]:
         raise Failure(f"{address} belongs to no cluster yet")
     if _is_member(node, node_id):
-        node.ask("CLUSTER", "DRAIN", *(["SAFELY"] if is_guarded else []))
+        try:
+            node.ask("CLUSTER", "DRAIN", *(["SAFELY"] if is_guarded else []))
+        except ReplyError as error:
+            raise Failure(str(error).replace("without SAFELY", "with --force")) from error
     shown_at = time.monotonic()
     for _ in polls(timeout_s):
         left = _what_is_left(node, node_id)

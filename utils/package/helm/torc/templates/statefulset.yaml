@@ -112,10 +112,6 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.labels['topology.kubernetes.io/zone']
-            {{- if and .Values.autoscaling.enabled (ne $s.scaledBy "cpu") }}
-            - name: DRAIN_SAFELY
-              value: "yes"
-            {{- end }}
           lifecycle:
             # Drains the node in a scale-down, and only then.
             preStop:
