@@ -12,7 +12,10 @@
 namespace torc {
 
 void WriteRdbHeader(const RdbHeader& header, std::span<Keyspace* const> shards, Buffer* out) {
-  out->Append(Format("REDIS%04d", kRdbVersionWritten));
+  const bool is_own = header.dialect == RdbDialect::kOwn;
+  out->Append(header.dialect == RdbDialect::kValkey
+                  ? Format("VALKEY%03d", kRdbVersionValkey)
+                  : Format("REDIS%04d", is_own ? kRdbVersionWritten : kRdbVersionOfDeadlines));
   RdbWriter writer(out);
   writer.Aux("redis-ver", kRedisVersion);
   writer.Aux("redis-bits", 64);

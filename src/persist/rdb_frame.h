@@ -25,6 +25,7 @@ struct RdbHeader {
   std::string stream_id = {};  // empty: there is none
   uint64_t stream_position = 0;
   uint32_t stream_db = 0;
+  RdbDialect dialect = RdbDialect::kOwn;
 };
 
 // Magic, fields, and for each database of these shards its number of keys and of expiries. To be

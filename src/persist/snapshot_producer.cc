@@ -31,16 +31,20 @@ void WriteRecordHead(const Keyspace& keyspace, const Entry& entry, RdbAccess acc
     Opcode(writer, RdbOpcode::kFreq);
     writer.U8(static_cast<uint8_t>(clock.DecayedCount(entry)));
   }
-  writer.U8(keyspace.ops(entry).rdb_type(entry));
-  writer.String(entry.key());
 }
 
 }  // namespace
 
 void WriteRdbRecord(const Keyspace& keyspace, const Entry& entry, RdbAccess access,
-                    RdbWriter& writer) {
+                    RdbWriter& writer, RdbDialect dialect) {
+  const TypeOps& ops = keyspace.ops(entry);
   WriteRecordHead(keyspace, entry, access, writer);
-  WriteRdbValue(keyspace.ops(entry), entry, writer);
+  if (dialect != RdbDialect::kOwn && ops.save_in_dialect != nullptr &&
+      ops.save_in_dialect(entry, dialect, writer)) [[unlikely]]
+    return;
+  writer.U8(ops.rdb_type(entry));
+  writer.String(entry.key());
+  WriteRdbValue(ops, entry, writer);
 }
 
 void WriteRdbValue(const TypeOps& ops, const Entry& entry, RdbWriter& writer) {
@@ -74,19 +78,23 @@ void SnapshotProducer::Visit(DbIndex db, const Entry& entry) {
   const TypeOps& ops = keyspace_->ops(entry);
   work_bytes_ += kEntryWorkBytes + entry.size_bytes() + ops.outside_bytes(entry);
   std::unique_ptr<ClonedValue> clone;
-  if (entry.boxed() && ops.clone != nullptr) clone = ops.clone(entry);
+  // A clone saves itself in this server's own form.
+  const bool may_differ = options_.dialect != RdbDialect::kOwn && ops.save_in_dialect != nullptr;
+  if (entry.boxed() && ops.clone != nullptr && !may_differ) clone = ops.clone(entry);
   if (clone != nullptr) {
     Clone& place = clones_.emplace_back();
     RdbWriter writer(&place.head, {.compress = options_.compress});
     SelectDb(db, writer);
     WriteRecordHead(*keyspace_, entry, options_.access, writer);
+    writer.U8(ops.rdb_type(entry));
+    writer.String(entry.key());
     place.value = std::move(clone);
     return;
   }
   RdbWriter writer(value_ != nullptr ? &behind_ : &out_, {.compress = options_.compress});
   if (selected_ != db) SelectDb(db, writer);
   selected_ = db;
-  WriteRdbRecord(*keyspace_, entry, options_.access, writer);
+  WriteRdbRecord(*keyspace_, entry, options_.access, writer, options_.dialect);
 }
 
 // Goes on with a large value; false if there is none.

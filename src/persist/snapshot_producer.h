@@ -29,13 +29,14 @@ enum class RdbAccess : uint8_t { kNone, kIdleTime, kFrequency };
 struct SnapshotOptions {
   bool compress = true;
   RdbAccess access = RdbAccess::kNone;
+  RdbDialect dialect = RdbDialect::kOwn;
   bool with_system = false;  // kSystemDb goes along
   bool walks = true;  // false: its owner shows it the entries (Visit), and it takes no snapshot
 };
 
 // One entry as a record: expiry, access, type, key, value; behind it the deadlines of its parts.
 void WriteRdbRecord(const Keyspace& keyspace, const Entry& entry, RdbAccess access,
-                    RdbWriter& writer);
+                    RdbWriter& writer, RdbDialect dialect = RdbDialect::kOwn);
 
 // What follows the key in such a record.
 void WriteRdbValue(const TypeOps& ops, const Entry& entry, RdbWriter& writer);

@@ -11,6 +11,7 @@
 
 #include "base/progress.h"
 #include "replication/copy_spool.h"
+#include "store/rdb_dialect.h"
 
 namespace torc {
 
@@ -21,6 +22,7 @@ struct FirstCopy {
   std::shared_ptr<CopySpool> spool;  // not null: it is streamed through this, and has no file
   uint64_t position = 0;             // of the stream: what changes from then on begins here
   bool functions_only = false;
+  RdbDialect dialect = RdbDialect::kOwn;
   int64_t began_ms = 0;
   ProgressLog log;                         // of the thread that makes it
   std::atomic<uint64_t> written_bytes{0};  // may be read; all of them before it is whole

@@ -214,8 +214,8 @@ void PrimaryLink::Greet() {
     asked_.push_back("REPLCONF ip-address");
   }
   // The version comes last: Redis refuses it, and keeps the options before it.
-  SendCommand(std::vector<std::string_view>{"REPLCONF", "capa", "eof", "capa", "psync2", "version",
-                                            kValkeyVersionRead});
+  SendCommand(std::vector<std::string_view>{"REPLCONF", "capa", "eof", "capa", "psync2", "capa",
+                                            "torc", "version", kValkeyVersionRead});
   asked_.push_back("REPLCONF capa");
 }
 

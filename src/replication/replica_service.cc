@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "command/session/outbox.h"
+#include "ds/partition_set.h"
 #include "net/socket_silence.h"
 
 namespace torc {
@@ -26,6 +27,26 @@ std::string_view StateName(Phase phase) {
     default:
       return "online";
   }
+}
+
+bool HasFieldDeadlines(const Keyspace& keyspace) {
+  for (const DbIndex db : keyspace.NonEmptyDatabases()) {
+    for (const PartitionId partition :
+         PartitionSet::All(static_cast<size_t>(keyspace.options().partition_count))) {
+      if (keyspace.TableOf(db, partition)->parts_deadline_count > 0) return true;
+    }
+  }
+  return false;
+}
+
+// Another server's replica would keep fields for ever whose TTLs its copy does not have.
+RdbDialect DialectFor(const ReplicaSession& replica, const Services& services) {
+  constexpr int64_t kValkeyWithFieldTtls = 9;
+  const auto has_deadlines = [](const Keyspace* shard) { return HasFieldDeadlines(*shard); };
+  if (replica.is_torc || !replica.knows_places || replica.port == 0 ||
+      std::ranges::none_of(services.process->dataset->shards(), has_deadlines))
+    return RdbDialect::kOwn;
+  return replica.valkey_major >= kValkeyWithFieldTtls ? RdbDialect::kValkey : RdbDialect::kRedis;
 }
 
 }  // namespace
@@ -128,7 +149,8 @@ void ReplicaService::DisconnectAll() {
 bool ReplicaService::MayHave(const Session& session, const FirstCopy& copy) const {
   if (copy.spool != nullptr && !(session.replica->takes_marked_copy && copy.spool->has_beginning()))
     return false;
-  return copy.functions_only == (session.replica->wants == Wants::kFunctionsOnly);
+  return copy.functions_only == (session.replica->wants == Wants::kFunctionsOnly) &&
+         copy.dialect == DialectFor(*session.replica, *parts_.services);
 }
 
 Session* ReplicaService::AwaitingCopy() const {
@@ -194,6 +216,8 @@ void ReplicaService::BeginCopy() {
   copies_.push_back(copy_);
   auto options = parts_.snapshots->JobOptions(name, "", false);
   options.file.durable = false;
+  copy_->dialect = DialectFor(*first->replica, *parts_.services);
+  options.header.dialect = options.snapshot.dialect = copy_->dialect;
   std::span<Keyspace* const> shards = parts_.services->process->dataset->shards();
   if (copy_->functions_only) shards = {};
   Log(LogLevel::kNotice, "Starting BGSAVE for SYNC with replicas");

@@ -13,6 +13,7 @@
 
 #include "base/cluster_version.h"
 #include "base/ids.h"
+#include "store/rdb_dialect.h"
 #include "store/value_limits.h"
 
 namespace torc {
@@ -167,6 +168,9 @@ struct TypeOps {
   // holds all of it, and returns the version which that came with; 0, and nothing is written, where
   // version 10 does.
   int (*save_whole)(const Entry& entry, RdbWriter& writer) = nullptr;
+  // Writes type, key and value, with the deadlines of its parts as that other server has them. False: there are
+  // none, and nothing was written.
+  bool (*save_in_dialect)(const Entry& entry, RdbDialect dialect, RdbWriter& writer) = nullptr;
   // Clones a value that is too large to be written in one go (some 64 KiB; always a tree): O(1).
   // Null, or a null result: the value is small, `save` is quick.
   std::unique_ptr<ClonedValue> (*clone)(const Entry& entry);

@@ -30,6 +30,8 @@ struct ReplicaSession {
   bool takes_marked_copy = false;  // one whose length is not known before its end
   bool knows_new_ids = false;      // a stream may go on under another id
   bool knows_places = false;       // it asked by PSYNC, and is told where its copy stands
+  bool is_torc = false;
+  int64_t valkey_major = 0;  // of the version that it names; Redis names none
 
   std::shared_ptr<FirstCopy> copy;
   std::unique_ptr<File> copy_file;

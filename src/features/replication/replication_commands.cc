@@ -191,8 +191,9 @@ bool Note(CommandContext& context, ReplicaSession& replica, std::string_view nam
     // What is not known is passed over: that is what they are for.
     replica.takes_marked_copy |= EqualsIgnoreCase(value, "eof");
     replica.knows_new_ids |= EqualsIgnoreCase(value, "psync2");
+    replica.is_torc |= EqualsIgnoreCase(value, "torc");
   } else if (EqualsIgnoreCase(name, "version")) {
-    return true;
+    replica.valkey_major = ParseInt64(value.substr(0, value.find('.'))).value_or(0);
   } else if (EqualsIgnoreCase(name, "rdb-only")) {
     replica.wants =
         number.value_or(0) == 1 ? ReplicaSession::Wants::kCopyOnly : ReplicaSession::Wants::kAll;

@@ -147,6 +147,7 @@ void SaveHash(const Entry& entry, RdbWriter& writer);
 void SaveHashDeadlines(const Entry& entry, RdbWriter& writer);
 // TypeOps::save_whole: with the deadlines, as Redis 7.4 has them.
 int SaveHashWhole(const Entry& entry, RdbWriter& writer);
+bool SaveHashInDialect(const Entry& entry, RdbDialect dialect, RdbWriter& writer);
 bool LoadHashDeadline(Entry* entry, std::string_view field, int64_t deadline_ms);
 LoadedValue LoadHash(uint8_t rdb_type, RdbReader& reader, const ValueLimits& limits);
 std::unique_ptr<ClonedValue> CloneHash(const Entry& entry);

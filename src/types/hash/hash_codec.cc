@@ -102,6 +102,41 @@ HashValue LoadPacked(Cursor cursor, RdbReader& reader, const ValueLimits& limits
   return hash;
 }
 
+// kNoLeastRank if no field has one.
+int64_t EarliestFieldDeadline(const Entry& entry) {
+  int64_t earliest_ms = kNoLeastRank;
+  if (!entry.has_parts_deadline()) return earliest_ms;
+  HashView(entry).ForEach([&](const RecordView& records, RecordView::Place at) {
+    const int64_t deadline_ms = records.Rank(at);
+    if (deadline_ms != kUnranked) earliest_ms = std::min(earliest_ms, deadline_ms);
+    return true;
+  });
+  return earliest_ms;
+}
+
+void SaveFieldsAsRedis(const HashView& hash, int64_t earliest_ms, RdbWriter& writer) {
+  writer.MsTime(earliest_ms);
+  writer.Length(hash.size());
+  hash.ForEach([&](const RecordView& records, RecordView::Place at) {
+    const int64_t deadline_ms = records.Rank(at);
+    const int64_t told_ms = deadline_ms == kUnranked ? 0 : deadline_ms - earliest_ms + 1;
+    writer.Length(static_cast<uint64_t>(told_ms));
+    WriteElement(records.Key(at), writer);
+    WriteElement(records.Value(at), writer);
+    return true;
+  });
+}
+
+void SaveFieldsAsValkey(const HashView& hash, RdbWriter& writer) {
+  writer.Length(hash.size());
+  hash.ForEach([&](const RecordView& records, RecordView::Place at) {
+    WriteElement(records.Key(at), writer);
+    WriteElement(records.Value(at), writer);
+    writer.MsTime(records.Rank(at) == kUnranked ? -1 : records.Rank(at));
+    return true;
+  });
+}
+
 }  // namespace
 
 uint8_t HashRdbType(const Entry& entry) {
@@ -142,27 +177,23 @@ void SaveHashDeadlines(const Entry& entry, RdbWriter& writer) {
 }
 
 int SaveHashWhole(const Entry& entry, RdbWriter& writer) {
-  if (!entry.has_parts_deadline()) return 0;
-  const HashView hash(entry);
-  int64_t earliest_ms = kNoLeastRank;
-  hash.ForEach([&](const RecordView& records, RecordView::Place at) {
-    const int64_t deadline_ms = records.Rank(at);
-    if (deadline_ms != kUnranked) earliest_ms = std::min(earliest_ms, deadline_ms);
-    return true;
-  });
+  const int64_t earliest_ms = EarliestFieldDeadline(entry);
   if (earliest_ms == kNoLeastRank) return 0;
   writer.U8(static_cast<uint8_t>(RdbType::kHashDeadlines));
-  writer.MsTime(earliest_ms);
-  writer.Length(hash.size());
-  hash.ForEach([&](const RecordView& records, RecordView::Place at) {
-    const int64_t deadline_ms = records.Rank(at);
-    const int64_t told_ms = deadline_ms == kUnranked ? 0 : deadline_ms - earliest_ms + 1;
-    writer.Length(static_cast<uint64_t>(told_ms));
-    WriteElement(records.Key(at), writer);
-    WriteElement(records.Value(at), writer);
-    return true;
-  });
+  SaveFieldsAsRedis(HashView(entry), earliest_ms, writer);
   return kRdbVersionOfDeadlines;
+}
+
+bool SaveHashInDialect(const Entry& entry, RdbDialect dialect, RdbWriter& writer) {
+  constexpr uint8_t kTypeOfValkey = 22;
+  const int64_t earliest_ms = EarliestFieldDeadline(entry);
+  if (earliest_ms == kNoLeastRank) return false;
+  const bool is_valkey = dialect == RdbDialect::kValkey;
+  writer.U8(is_valkey ? kTypeOfValkey : static_cast<uint8_t>(RdbType::kHashDeadlines));
+  writer.String(entry.key());
+  is_valkey ? SaveFieldsAsValkey(HashView(entry), writer)
+            : SaveFieldsAsRedis(HashView(entry), earliest_ms, writer);
+  return true;
 }
 
 bool LoadHashDeadline(Entry* entry, std::string_view field, int64_t deadline_ms) {

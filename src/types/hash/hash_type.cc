@@ -91,6 +91,7 @@ const TypeOps kHashType = {.name = "hash",
                            .save = SaveHash,
                            .load = LoadHash,
                            .save_whole = SaveHashWhole,
+                           .save_in_dialect = SaveHashInDialect,
                            .clone = CloneHash};
 
 }  // namespace torc
