@@ -1,11 +1,13 @@
 # Torc: one static library per room (src/<room>), one test binary per room (test/<room>).
 # The rooms, their floors and what each may include are listed in src/README.md.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(torc VERSION 0.2.0 LANGUAGES C CXX)
+include(utils/lib/compiler.cmake)
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # there are none, and scanning would switch unity builds off
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE RelWithDebInfo)
@@ -47,9 +49,12 @@ add_compile_options(-Wall -Wextra -Wconversion -Wshadow $<$<BOOL:${TORC_WERROR}>
 # Binaries name their sources from the checkout on: the same wherever it stands, so ccache serves every clone.
 add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}/=)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  add_compile_options(-Wno-error=stringop-overflow -Wno-error=array-bounds -Wno-error=restrict)
+  add_compile_options(-Wno-error=stringop-overflow -Wno-error=array-bounds -Wno-error=restrict
+    -Wno-error=maybe-uninitialized)
+  add_compile_options(-Wno-cpp)  # Debian's Abseil includes <ciso646>, which says that it is obsolete
 else()
   add_compile_options(-Wno-sign-conversion)  # g++ has it apart from -Wconversion
+  add_compile_options("-Wno-#warnings")  # as -Wno-cpp
 endif()
 if(TORC_SANITIZE)
   add_compile_options(-fsanitize=${TORC_SANITIZE} -fno-sanitize-recover=all)

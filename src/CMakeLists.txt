@@ -109,6 +109,7 @@ if(TORC_QUICK)
   # The rooms that every request passes through, and strings. The preset's -O1 holds for the rest.
   foreach(room base ds resp store command types_string engine net loop)
     target_compile_options(torc_${room} PRIVATE -O2)
+    set_target_properties(torc_${room} PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)  # those fit one level alone
   endforeach()
 endif()
 # Floor 14

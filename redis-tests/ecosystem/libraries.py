@@ -20,7 +20,7 @@ def npm_ci():
     """Installs the pinned modules unless they are there. Returns why not, or nothing."""
     for tool in ("node", "npm"):
         if shutil.which(tool) is None:
-            return f"{tool} is not installed (Debian packages: nodejs npm)"
+            return f"{tool} is not installed (Node.js 26 has it)"
     stamp = os.path.join(MODULES, "installed")
     lock = read(os.path.join(HERE, "package-lock.json"))
     if os.path.exists(stamp) and read(stamp) == lock:

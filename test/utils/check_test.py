@@ -161,7 +161,7 @@ class Steps(Sandbox):
     def project(self, tests):
         """Configures build/p, a CMake project of nothing but these tests."""
         with open(os.path.join(self.folder.name, "CMakeLists.txt"), "w", encoding="utf-8") as file:
-            file.write(f"cmake_minimum_required(VERSION 3.25)\nproject(p NONE)\nenable_testing()\n"
+            file.write(f"cmake_minimum_required(VERSION 4.4)\nproject(p NONE)\nenable_testing()\n"
                        f"include({ROOT}/utils/lib/tests.cmake)\n{tests}")
         done = self.bash("cmake -G Ninja -B build/p")
         self.assertEqual(done.returncode, 0, done.stdout)

@@ -28,7 +28,7 @@ class ClangTidy(unittest.TestCase):
         for file in (*FILES, "utils/lib/clang_tidy_crashes.txt"):
             self.write(file, "")
         self.write("build/compile_commands.json",
-                   json.dumps([{"file": str(self.folder / file), "command": f"c++ -std=c++20 -o x -c {file}"} for file in FILES]))
+                   json.dumps([{"file": str(self.folder / file), "command": f"c++ -std=c++23 -o x -c {file}"} for file in FILES]))
         shutil.copy(ROOT / ".clang-tidy", self.folder)
 
     def write(self, name, text):
@@ -36,8 +36,8 @@ class ClangTidy(unittest.TestCase):
         (self.folder / name).write_text(text)
 
     def use_stand_in(self):
-        self.write("bin/clang-tidy-14", STAND_IN)
-        (self.folder / "bin/clang-tidy-14").chmod(0o755)
+        self.write("bin/clang-tidy-22", STAND_IN)
+        (self.folder / "bin/clang-tidy-22").chmod(0o755)
         self.path = f"{self.folder}/bin:{self.path}"
 
     def lint(self, *files):
@@ -62,7 +62,7 @@ class ClangTidy(unittest.TestCase):
             self.assertEqual(self.lint(FILES[0])[0], 0)
             self.assertEqual(len((self.folder / "calls").read_text().splitlines()), calls)
 
-    @unittest.skipUnless(shutil.which("clang-tidy-14"), "utils/check lint installs clang-tidy")
+    @unittest.skipUnless(shutil.which("clang-tidy-22"), "utils/check lint installs clang-tidy")
     def test_findings_of_checks_and_of_the_analyzer_show_in_files_that_are_read_together(self):
         self.assertEqual(self.lint(*FILES)[0], 0)
         self.write(FILES[1], "double Half(int a) { return 1.5 * (a / 2); }\n")

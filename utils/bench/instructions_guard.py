@@ -110,7 +110,7 @@ def counted(folder: str) -> list[int]:
 def with_slow_clock(folder: str) -> dict[str, str]:
     """Under callgrind a pipeline outlasts its connection's turn and is parsed again, more often the slower the machine is."""
     library = os.path.join(folder, "slow_clock.so")
-    subprocess.run(["g++", "-std=c++20", "-O2", "-shared", "-fPIC", f"-DSLOWER={SLOWER}", "-o", library,
+    subprocess.run(["g++", "-std=c++23", "-O2", "-shared", "-fPIC", f"-DSLOWER={SLOWER}", "-o", library,
                     os.path.join(HERE, "slow_clock.cc")], check=True)
     return {**os.environ, "LD_PRELOAD": library}
 

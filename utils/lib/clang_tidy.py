@@ -70,7 +70,7 @@ class Linter:
 
     def lint(self, files: list[str]) -> bool:
         off = [f"--checks={self.switched_off[files[0]]}"] if files[0] in self.switched_off else []
-        done = subprocess.run(["clang-tidy-14", "--quiet", f"--config-file={CHECKS}", *off, self.source(files), "--",
+        done = subprocess.run(["clang-tidy-22", "--quiet", f"--config-file={CHECKS}", *off, self.source(files), "--",
                                *self.flags(files[0]), "-Wno-unknown-warning-option"],
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace", check=False)
         said = COUNT_OF_WARNINGS.sub("", done.stdout)

@@ -1,17 +1,17 @@
 # shellcheck shell=bash disable=SC2034
-# What Torc needs from Debian 12, and a function that installs what is missing of it.
+# What Torc needs from Debian 12 besides GCC 16 and CMake 4.4, and a function that installs what is missing of it.
 
 # To build and start the server.
 build_packages=(
-  g++ cmake ninja-build pkg-config ccache
+  libc6-dev ninja-build pkg-config ccache
   make  # without it GCC links on one core
   libuv1-dev liburing-dev libjemalloc-dev libabsl-dev libxxhash-dev liblzf-dev liblz4-dev libzstd-dev libssl-dev
   libhttp-parser-dev libsimdjson-dev libre2-dev librocksdb-dev
   liblua5.1-0-dev lua-cjson-dev
   libstemmer-dev libutf8proc-dev
 )
-# All builds but the release use these. The first two halve the time. The tests share the build, so configuring it needs the rest.
-quick_build_packages=("${build_packages[@]}" clang-16 mold doctest-dev libhiredis-dev)
+# All builds but the release use these. The first links faster. The tests share the build, so configuring it needs the rest.
+quick_build_packages=("${build_packages[@]}" mold doctest-dev libhiredis-dev)
 # To test it as well.
 test_packages=(
   "${quick_build_packages[@]}"
@@ -20,7 +20,7 @@ test_packages=(
   php-illuminate-redis php-illuminate-cache php-illuminate-queue prometheus-redis-exporter prometheus
 )
 # For linters and sanitizers.
-maintainer_packages=(clang-format-14 clang-tidy-14 libclang-rt-16-dev llvm-16 flake8 mypy shellcheck)
+maintainer_packages=(clang-22 clang-format-14 clang-tidy-22 libclang-rt-22-dev llvm-22 flake8 mypy shellcheck)
 
 # To look at the server's page in a browser, which takes half a gigabyte: utils/check clients.
 browser_packages=(chromium chromium-driver python3-selenium)
@@ -29,12 +29,10 @@ browser_packages=(chromium chromium-driver python3-selenium)
 kubernetes_packages=(containerd runc containernetworking-plugins iptables)
 kubernetes_programs=("kubernetes-helm=4.2" kubernetes-{client,server,node}"=1.34" "etcd=3.4" "coredns=1.8" "docker-compose=5")
 
-# To try client libraries of other languages, beside the few above that are small: utils/check clients. Debian's npm is
-# some 350 packages, so a Node.js that came from elsewhere is left as it is.
+# To try client libraries of other languages, beside the few above that are small: utils/check clients. It also needs Node.js 26.
 ecosystem_packages=(python3-celery ruby ruby-redis ruby-sidekiq ruby-webrick golang-go golang-github-gomodule-redigo-dev
   golang-github-mna-redisc-dev ruby-activesupport ruby-connection-pool
   libmemcached-tools ruby-dalli python3-pymemcache python3-pylibmc php-memcached)
-command -v node >/dev/null && command -v npm >/dev/null || ecosystem_packages+=(nodejs npm)
 
 # use_build_folder: everything is built below build/ of the current folder; says so when it cannot be.
 use_build_folder() {

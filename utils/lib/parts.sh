@@ -123,8 +123,7 @@ build_release() {
   [[ ! -x $folder/torc-server ]] || return 0
   rm -rf "$folder" && mkdir -p "$folder/tree" && git_here archive "$1" | tar -x -C "$folder/tree" &&
     cmake -S "$folder/tree" -B "$folder/tree/build" -G Ninja -DCMAKE_BUILD_TYPE=Release -DCMAKE_CXX_FLAGS_RELEASE=-DNDEBUG \
-      -DCMAKE_CXX_COMPILER=clang++-16 -DCMAKE_C_COMPILER=clang-16 -DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=mold \
-      -DTORC_TESTS=OFF -DTORC_ENGINE=OFF -DTORC_WERROR=OFF -DTORC_TOGETHER_MAX=0 >"$folder/configure.log" &&
+      -DCMAKE_EXE_LINKER_FLAGS=-fuse-ld=mold -DTORC_TESTS=OFF -DTORC_ENGINE=OFF -DTORC_WERROR=OFF -DTORC_TOGETHER_MAX=0 >"$folder/configure.log" &&
     CCACHE_DISABLE=1 compile "$folder/tree/build" torc-server &&
     mv "$folder/tree/build/src/torc-server" "$folder" && rm -rf "$folder/tree"
 }

@@ -24,7 +24,7 @@ foreach(room ${TORC_ENGINE_ROOMS})
   target_sources(torc PRIVATE $<TARGET_OBJECTS:torc_${name}>)
   target_compile_options(torc_${name} PRIVATE ${usable_by_others})
 endforeach()
-target_compile_features(torc INTERFACE cxx_std_20)
+target_compile_features(torc INTERFACE cxx_std_23)
 target_include_directories(torc INTERFACE $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>
   $<INSTALL_INTERFACE:include>)
 target_link_libraries(torc INTERFACE ${TORC_NEEDS_FLAGS} ${TORC_NEEDS_LDFLAGS})

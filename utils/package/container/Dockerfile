@@ -1,5 +1,8 @@
 # docker build -f utils/package/container/Dockerfile -t torc .
 FROM debian:12-slim AS build
+COPY --from=mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
+COPY utils/package/container/toolchain /tmp/
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates && /tmp/toolchain
 WORKDIR /torc
 COPY . .
 RUN utils/package/build
