@@ -4,7 +4,7 @@
     order.py --server build/dev/src/torc-server --server-arg=--threads --server-arg=4
 
 Writers send pipelines that set numbered keys, which lie on all shards; several clients subscribe to what is notified of that.
-With `pipeline-order strict`, which this asks for where there is such a thing, each writer's numbers come to each listener in
+Each writer's numbers come to each listener in
 order and without a gap. Any server that takes redis-server's arguments will do.
 """
 
@@ -65,7 +65,6 @@ class Listener(Task):
 
 
 def check_order(server, options):
-    Client(server.port).ask("CONFIG", "SET", "pipeline-order", "strict")
     listeners = [Listener(server.port, options.clients) for _ in range(LISTENERS)]
     deadline = time.monotonic() + options.seconds
     writers = [Writer(server.port, i, deadline) for i in range(options.clients)]

@@ -36,5 +36,7 @@ inline constexpr ClusterFeature kFeatureDetours{ClusterVersion::k4};
 inline constexpr ClusterFeature kFeatureFillWords{ClusterVersion::k5, "stale-ttl and expire-early"};
 // The topology has the words of cluster-available-prefix that are in force.
 inline constexpr ClusterFeature kFeaturePrefixRecord{ClusterVersion::k5};
+// Holds on the keys of a pipeline, and SPUBLISH to all nodes.
+inline constexpr ClusterFeature kFeatureKeyHolds{ClusterVersion::k5};
 
 }  // namespace torc

@@ -59,6 +59,7 @@ constexpr ConfigChoice kCertificateUsers[] = {
     {"URI", static_cast<int>(CertificateUser::kUri)}};
 
 constexpr ConfigChoice kPipelineOrders[] = {{"relaxed", static_cast<int>(PipelineOrder::kRelaxed)},
+                                            {"writes", static_cast<int>(PipelineOrder::kWrites)},
                                             {"strict", static_cast<int>(PipelineOrder::kStrict)}};
 
 // The same action, but for the words in which CONFIG SET says that it failed; the log knows more.

@@ -24,6 +24,7 @@ inline constexpr int64_t kHzMax = 500;
 // What others may see of a pipeline over several shards.
 enum class PipelineOrder : int {
   kRelaxed,  // commands on different keys may take effect in another order than they were sent in
+  kWrites,   // no write is seen before those that were sent before it
   kStrict,   // each waits for those before it, unless one shard has them all
 };
 
@@ -35,7 +36,7 @@ struct ServerOptions {
 
   int64_t threads = 0;       // shards, each with a thread; 0: as ShardsFor has it
   bool pin_threads = false;  // each shard's to a core of its own
-  PipelineOrder pipeline_order = PipelineOrder::kRelaxed;
+  PipelineOrder pipeline_order = PipelineOrder::kWrites;
   // "-" before an address: starting without it is no failure.
   std::vector<std::string> bind = {"*", "-::*"};
   int64_t port = 6379;

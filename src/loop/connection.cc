@@ -242,7 +242,11 @@ void Connection::Flush(const ReplyGate& gate) {
 
 void Connection::Sent(size_t sendable_bytes, int64_t result) {
   if (result == -EAGAIN || result == -EINTR) result = 0;
-  if (result < 0) return Kill();
+  if (result < 0) {
+    // Nobody takes the replies, but the requests that have arrived still run.
+    OnEnd({});
+    result = static_cast<int64_t>(sendable_bytes);
+  }
   const auto sent_bytes = static_cast<size_t>(result);
   ++owner_->writes;
   CountSent(sendable_bytes);
@@ -317,6 +321,7 @@ const ClientAddresses& Connection::addresses() const {
 std::string_view Connection::WaitsFor() const {
   if (is_parked()) return kWaitCauseNames[static_cast<size_t>(parked_for)];
   if (waiting == Waiting::kQuota) return "user-limit";
+  if (waiting == Waiting::kHolders || waiting == Waiting::kHeldKeys) return "pipeline";
   if (session_.fills != nullptr && session_.fills->withholds_reply()) return "fill";
   if (IsBlocked(session_) || forwarded.blocks) return {};
   if (IsCoordinated(session_) || forwarded.overlapping != nullptr) return "transaction";

@@ -17,6 +17,7 @@
 #include "command/services.h"
 #include "command/session/session.h"
 #include "config/config_values.h"
+#include "loop/key_holds.h"
 #include "memcached/gateway.h"
 #include "net/input_buffer.h"
 #include "net/stream.h"
@@ -36,6 +37,10 @@ enum class Waiting : uint8_t {
   kShards,   // for shards to be borrowed
   kRoom,     // for another shard to take what it was sent
   kQuota,    // for its user's limits to allow more
+  // --- WriteOrder
+  kOwnWrites,  // for its earlier writes to take effect
+  kHolders,    // for the other nodes to hold its keys
+  kHeldKeys,   // for another client's pipeline to free its keys
 };
 
 class UserMeter;
@@ -44,8 +49,9 @@ class UserMeter;
 struct UserSeat {
   std::shared_ptr<UserMeter> meter{};  // null: the user has none
   uint64_t charged_bytes_out = 0;
-  bool is_counted = false;  // among the user's connections
-  bool has_turn = false;    // it has waited, and comes before those that still do
+  bool is_counted = false;           // among the user's connections
+  bool has_turn = false;             // it has waited, and comes before those that still do
+  bool refuses_transaction = false;  // the one that is open
 };
 
 // A pipeline's writes over several slots that are under way together.
@@ -226,6 +232,7 @@ class Connection final : public StreamHandler, public ClientSocket {
   ShardSet wanted_shards;    // kShards: these
   ForwardedCalls forwarded;
   UserSeat seat;
+  OrderSeat order;
   int64_t soft_limit_since_ms = 0;  // beyond the soft output limit since then; 0: is not
 
  private:

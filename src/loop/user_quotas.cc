@@ -41,7 +41,7 @@ size_t UserQuotas::Run(CommandBatch* batch,
   if (work.command_count == 0) return 0;
   Connection& connection = *work.connection;
   CommandBatch::Work allowed = work;
-  allowed.command_count = Admit(connection, batch->prepared(work)->command, work.command_count);
+  allowed.command_count = Admit(connection, {batch->prepared(work), work.command_count});
   if (allowed.command_count == 0) return 0;
   // Else a single allowed command would seem to fill the input, which its value might keep.
   if (allowed.command_count < work.command_count) allowed.wire_bytes = 0;
@@ -55,7 +55,9 @@ size_t UserQuotas::Run(CommandBatch* batch,
   return count;
 }
 
-size_t UserQuotas::Admit(Connection& connection, const Command* first, size_t count) {
+size_t UserQuotas::Admit(Connection& connection, std::span<const PreparedCommand> commands) {
+  const Command* const first = commands.front().command;
+  const size_t count = commands.size();
   // Whoever is about to name another user is not held to the limits of the default one.
   const bool names_user = first != nullptr && first->Has(kAuthenticates);
   Session& session = connection.session();
@@ -68,6 +70,15 @@ size_t UserQuotas::Admit(Connection& connection, const Command* first, size_t co
     ReplyWriter(&session.replies.bytes(), session.protocol).Error(kUserHasTooManyConnections);
     session.close_after_reply = true;
     return 0;
+  }
+  if (limits->refuses && session.transaction != nullptr) {
+    // A transaction shares the fate of its MULTI.
+    session.is_over_limit = connection.seat.refuses_transaction;
+    const auto last = std::ranges::find_if(commands, [](const PreparedCommand& next) {
+      return next.command != nullptr && next.command->Has(kNeverQueued) &&
+             (next.command->Has(kRunsQueue) || next.command->Has(kEndsWatches));
+    });
+    return std::min(count, static_cast<size_t>(last - commands.begin()) + 1);
   }
   const int64_t allowance = meter.Allowance(*limits, clock_->MonoNs());
   const bool has_turn = std::exchange(connection.seat.has_turn, false) || !queues_.contains(&meter);
@@ -91,6 +102,7 @@ void UserQuotas::NoteRun(Connection& connection, size_t count, size_t request_by
   const UserLimits* const limits = count == 0 ? nullptr : Seat(connection);
   if (limits == nullptr) return;
   UserSeat& seat = connection.seat;
+  seat.refuses_transaction = were_refused;
   if (were_refused) {
     // Else a client that keeps trying would never be served again.
     seat.charged_bytes_out += reply_bytes;

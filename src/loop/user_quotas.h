@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <span>
 
 #include "command/users/acl_user.h"
 #include "loop/command_batch.h"
@@ -45,9 +46,9 @@ class UserQuotas {
   }
 
  private:
-  // How many of its `count` commands are to be executed now; the session says whether they are refused.
-  // If none, it waits or is closed. `first`: null if that command is unknown.
-  size_t Admit(Connection& connection, const Command* first, size_t count);
+  // How many of its commands are to be executed now; the session says whether they are refused.
+  // If none, it waits or is closed.
+  size_t Admit(Connection& connection, std::span<const PreparedCommand> commands);
   // So many have been executed, which took so many bytes of its input and of its replies.
   void NoteRun(Connection& connection, size_t count, size_t request_bytes, size_t reply_bytes);
   void WakeDue();

@@ -101,6 +101,8 @@ inline std::string AsRun(std::string_view error_reply) {
   return std::string(kRan).append(error_reply);
 }
 inline constexpr std::string_view kSlotNotServed = "CLUSTERDOWN Hash slot not served";
+inline constexpr std::string_view kSortOfAvailable =
+    "ERR BY or GET of SORT cannot name available keys (cluster-available-prefix)";
 inline constexpr std::string_view kCrossSlot =
     "CROSSSLOT Keys in request don't hash to the same slot";
 inline constexpr std::string_view kLfuNotSelected =

@@ -9,6 +9,7 @@
 // gives an equal one. Effects of one atomic unit (a command, a transaction, a script) carry one
 // unit id and end with OnUnitEnd.
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -75,6 +76,8 @@ class EffectSink {
   // Whether it follows the keys of its own shard: then it is told of what is done to them by a
   // command of another shard, too. Constant.
   virtual bool follows_keys() const { return false; }
+  // Whether clients learn from it in which order keys changed. Constant.
+  virtual bool shows_order() const { return false; }
 };
 
 // Told of keys that come into being while a command runs: the news belongs among the command's
@@ -100,6 +103,7 @@ class EffectFeed {
   bool active() const { return active_; }
   // Somebody looks at events: only then are they worth gathering.
   bool wants_events() const { return wants_events_; }
+  bool shows_order() const { return std::ranges::any_of(sinks_, &EffectSink::shows_order); }
   // Whether the keyspace tells of every key that comes into being ("new").
   bool announce_new_keys() const { return announce_new_keys_; }
   void set_announce_new_keys(bool announce) { announce_new_keys_ = announce; }

@@ -19,6 +19,7 @@
 #include "command/cluster/available_policy.h"
 #include "command/session/cluster_session.h"
 #include "command/session/quorum.h"
+#include "command/session/subscriptions.h"
 #include "command/spec/arg_cursor.h"
 #include "store/database.h"
 
@@ -243,8 +244,10 @@ class ClusterInterface {
     bool is_gone = false;                // it should return them, and they have left this node
   };
   virtual Scanned ScanOf(PartitionId partition, int64_t began_s) const = 0;
+  // Whether the key is an available one, or about to change its kind.
+  virtual bool IsAvailable(DbIndex /*db*/, std::string_view /*key*/) const { return false; }
   // Other nodes' subscribers hear the message, too.
-  virtual void Publish(std::string_view channel, std::string_view message) = 0;
+  virtual void Publish(ChannelKind kind, std::string_view channel, std::string_view message) = 0;
   // Why such a text cannot be made or changed now; empty if it can. `bytes`: about its size.
   virtual std::string_view RefusalOfText(std::string_view name, size_t bytes) const = 0;
   // A client made or changed it here, or removed it (nothing): all nodes do likewise, and the

@@ -1,6 +1,7 @@
 // Dispatcher: whether a call may run, now and here, and what its client is told if not. What Admit asks
 // of a session or the process, IsCalm (dispatcher.cc) has to ask too.
 
+#include <algorithm>
 #include <string>
 
 #include "base/ids.h"
@@ -52,6 +53,15 @@ bool RunsFreshOnly(const Session& session, const Command& command) {
     if (!session.transaction->command(i).Has(kStale)) return true;
   }
   return false;
+}
+
+// If such a command were refused, those behind it would run in another state than they were sent for.
+bool SetsUpSession(const Command& command) {
+  constexpr std::string_view kNames[] = {"select",         "readonly",        "readwrite",
+                                         "asking",         "client|reply",    "client|tracking",
+                                         "client|caching", "client|no-touch", "client|no-evict"};
+  return command.Has(kNoAuth) || std::ranges::contains(kNames, command.full_name) ||
+         (command.spec.group == Group::kTransactions && !command.Has(kRunsQueue));
 }
 
 // Why the disk keeps this command away; empty if it does not.
@@ -218,7 +228,7 @@ bool Dispatcher::Admit(Session& session, const Command& command, Argv argv, cons
     Refuse(session, &command, reply, errors::kNoAuth);
     return false;
   }
-  if (session.is_over_limit && !command.Has(kNoAuth)) [[unlikely]] {
+  if (session.is_over_limit && !SetsUpSession(command)) [[unlikely]] {
     Refuse(session, &command, reply, kUserIsTooFast);
     return false;
   }

@@ -59,6 +59,7 @@ class KeyspaceNotifier final : public EffectSink {
   void Follow();
   void OnEffect(const Effect& effect) override;
   void OnUnitEnd(uint64_t unit) override { (void)unit; }
+  bool shows_order() const override { return true; }
 
  private:
   void Publish(const std::string& channel, std::string_view message) const;

@@ -31,9 +31,8 @@ void PublishTo(CommandContext& context, ArgCursor args, ChannelKind kind) {
   const std::string_view channel = args.Next();
   const std::string_view message = args.Next();
   const size_t receivers = PublishToAll(context.services, kind, channel, message);
-  // A sharded channel's subscribers are where its slot is.
-  const bool is_everywhere = kind == ChannelKind::kChannel && context.services.cluster != nullptr;
-  if (is_everywhere) context.services.cluster->Publish(channel, message);
+  if (context.services.cluster != nullptr)
+    context.services.cluster->Publish(kind, channel, message);
   TellReplicas(context);
   context.reply.Integer(static_cast<int64_t>(receivers));
 }

@@ -46,11 +46,9 @@ bool OnlyReads(const Transaction& queue) {
   return true;
 }
 
-// A disconnected client may have sent later commands elsewhere, and a write must not run after them. One
-// that has only closed its sending side still wants the reply to a read.
+// A request runs though its sender has closed. Only one that would wait for it is given up.
 bool HasLostClient(const NodeLink::Call& call) {
-  const bool is_plain_read = call.only_reads && call.use == NodeLink::Use::kShares;
-  return call.client->ended() && (call.client->killed() || !is_plain_read);
+  return call.client->killed() || (call.client->ended() && call.use == NodeLink::Use::kBlocks);
 }
 
 std::string_view NothingFor(const Session& session) {

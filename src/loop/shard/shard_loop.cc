@@ -8,7 +8,6 @@
 #include "base/ids.h"
 #include "base/log.h"
 #include "command/dispatch/dispatcher_run.h"
-#include "command/index_control.h"
 #include "features/connection/authentication.h"
 #include "host/crash_report.h"
 #include "host/scheduling.h"
@@ -126,7 +125,8 @@ ShardLoop::ShardLoop(EventLoop* loop, Shard* shard, const ServerOptions* options
       log_(&shard->feed(), shard->index(), &replication_.stream()),
       borrower_(shard, &log_),
       remote_(shard, &log_, &borrower_, &long_command_, this),
-      router_(shard, options, &batch_, &borrower_, &remote_) {
+      router_(shard, options, &batch_, &borrower_, &remote_),
+      order_({loop, shard, options, &batch_, &borrower_, this}) {
   shard_->services().busy_host = this;
   secured = [this](Connection& connection) {
     NameByCertificate(options_->certificate_user, shard_->services(), connection);
@@ -247,6 +247,7 @@ void ShardLoop::BeginTurn() {
   if (forwarder_ != nullptr) forwarder_->TakeReplies();
   fill_waits_.Look();
   quotas_.Look();
+  order_.BeginTurn();
   CollectOutput();
 }
 
@@ -254,6 +255,7 @@ void ShardLoop::BeginTurn() {
 void ShardLoop::EndTurn() {
   if (has_slow_script()) return;
   if (groups_ != nullptr) {
+    order_.EndTurn();
     groups_->calls().Work();
     groups_->Drive();
     // What that commits is applied and answered at once: another turn would cost a system call.
@@ -376,6 +378,7 @@ size_t ShardLoop::RunCommands(const Work& work) {
   const int64_t end_ns = shard_->dispatcher().command_began_ns() + kConnectionTurnNsMax;
   Dispatcher& dispatcher = shard_->dispatcher();
   bool is_calm = false;
+  const bool checks_order = order_.is_needed() && !serves_busy();
   const std::span<const RequestBatch::Command> commands = batch_.commands(work);
   const std::string_view* const words = batch_.words();
   const PreparedCommand* next = batch_.prepared(work);
@@ -383,6 +386,7 @@ size_t ShardLoop::RunCommands(const Work& work) {
     const Argv argv(words + command.first_arg, command.arg_count);
     const PreparedCommand& prepared = *next++;
     const auto run_count = [&] { return static_cast<size_t>(&command - commands.data()) + 1; };
+    if (checks_order && !order_.Admits(work, run_count() - 1, prepared)) return run_count() - 1;
     NoteExecuting({argv.data(), argv.size()});
     // A plain command changes no limit.
     if (!is_calm) limits_.LimitReplies(*work.connection);
@@ -448,6 +452,7 @@ void ShardLoop::ExecuteCurrent() {
   if (connection.seat.meter == nullptr && UserQuotas::Concerns(connection)) [[unlikely]]
     UserQuotas::Seat(connection);
   NoteExecuting(outer);
+  if (order_.is_needed()) WriteOrder::NoteRun(&connection.order, run);
   if (session.fills != nullptr) [[unlikely]]
     FillWaits::TakeBackReply(connection, run == work.command_count ? work.wire_bytes : 0);
   if (groups_ != nullptr) held_.HoldForGroups(work);
@@ -476,8 +481,10 @@ void ShardLoop::SendReplies() {
 void ShardLoop::Finish(const Work& work) {
   Connection& connection = *work.connection;
   Session& session = connection.session();
-  const bool has_more =
-      (session.fills != nullptr && fill_waits_.Follow(connection)) || work.has_more;
+  bool has_more = (session.fills != nullptr && fill_waits_.Follow(connection)) || work.has_more;
+  if (order_.is_needed() &&
+      (!connection.order.is_idle() || connection.waiting == Waiting::kOwnWrites))
+    has_more |= order_.Follow(connection, has_more);
   connection.backlog = has_more;
   sender_.TakeBuffer(session);
   if (connection.seat.meter != nullptr) [[unlikely]]
@@ -485,10 +492,12 @@ void ShardLoop::Finish(const Work& work) {
   const bool awaits_disk = connection.is_parked() && shard_->keyspace().tier() != nullptr &&
                            shard_->pause().mode == PauseMode::kNone;
   if (connection.ended()) {
-    // Who said farewell is heard to the end, and answered; of who was killed nothing more runs.
+    // Who said farewell is heard to the end, and answered; of who was killed nothing more runs. A
+    // pause may last for ever, and in Redis too it drops the commands of who leaves.
+    const bool is_delayed = connection.is_held_up() && connection.parked_for != WaitCause::kPause;
     const bool goes_on =
         !connection.forwarded.blocks && !IsBlocked(session) &&
-        (has_more || awaits_disk || IsCoordinated(session) || session.replies.awaited() > 0 ||
+        (has_more || is_delayed || IsCoordinated(session) || session.replies.awaited() > 0 ||
          session.replies.held() || connection.waiting != Waiting::kNothing);
     if (!goes_on || session.close_after_reply || connection.killed()) return SeeOff(connection);
   }
@@ -524,6 +533,7 @@ void ShardLoop::Close(Connection* connection) {
   parked_.Forget(connection);
   if (connection->session().fills != nullptr) fill_waits_.Forget(*connection);
   quotas_.Forget(*connection);
+  if (order_.is_needed()) order_.Forget(*connection);
   shard_->Farewell(connection->session());
   held_.Forget(connection);
   limits_.Forget(connection);
@@ -543,59 +553,6 @@ void ShardLoop::CloseAll() {
     all.push_back(&connection);
   });
   for (Connection* connection : all) Close(connection);
-}
-
-void ShardLoop::OnTick() {
-  if (serves_busy()) return tick_.Start();
-  const int64_t begin_ns = shard_->clock().MonoNs();
-  background_work_ |= shard_->Tick();
-  if (on_tick) on_tick();
-  // Every client is looked at about once a second.
-  const size_t ticks_per_s = tick_.resting() ? 1 : static_cast<size_t>(options_->hz);
-  clients_.VisitSome(clients_.size() / ticks_per_s + 5, [&](Connection& connection) {
-    const bool waits = connection.is_held_up() || &connection == long_command_.client();
-    if (!waits) ReplySender::ReleaseKept(connection.session());
-    if (!waits) connection.ShrinkGateway(0);
-    clients_.Count(&connection);
-    if (!limits_.IsOverTime(connection, waits) && !limits_.IsOverOutput(connection)) return;
-    connection.Kill();
-    connection.session().close_after_reply = true;
-    Ready(&connection);
-  });
-  limits_.LimitAll();
-  shard_->eviction().budget().set_uncounted_bytes(log_.waiting_bytes() +
-                                                  replication_.feeder().kept_bytes());
-  const bool second_over = stats_.SampleIsDue(begin_ns);
-  if (second_over) {
-    // No command stays parked for longer without being judged again.
-    WakeParked(WaitCauses::All());
-    stats_.Sample(begin_ns, {.commands = shard_->services().stats->total_calls,
-                             .bytes_in = bytes_in,
-                             .bytes_out = bytes_out});
-  }
-  if (pool_ != nullptr && shard_->index() == 0) TickProcess(second_over);
-  stats_.AddTick(shard_->clock().MonoNs() - begin_ns);
-  const bool worked = tick_.TakeActivity() || background_work_ || background_steps_;
-  worked ? tick_.Start() : tick_.StartIdle(IdleWaitMs());
-}
-
-int64_t ShardLoop::IdleWaitMs() const {
-  const bool pauses = groups_ != nullptr && !groups_->state().groups.paused().empty();
-  return pauses ? 0 : shard_->MsUntilTick();
-}
-
-// All shards stand still for it, those that sleep are woken, and all wait for one that is busy with
-// a hot key: not for nothing, and once a second but for a pause or a query.
-void ShardLoop::TickProcess(bool second_over) {
-  const bool active = std::any_of(pool_->loops.begin(), pool_->loops.end(),
-                                  [](const ShardLoop* loop) { return loop->tick_.active(); });
-  if (active) tick_.NoteActivity();
-  const ProcessServices& process = *shard_->services().process;
-  if (!second_over && process.pause.mode == PauseMode::kNone && !process.indexes->needs_tick())
-    return;
-  if (!active && !shard_->ProcessWaitsForTime()) return;
-  for (ShardLoop* loop : pool_->loops) loop->tick_.ClearActive();
-  RunAlone([this] { shard_->TickProcess(); });
 }
 
 }  // namespace torc

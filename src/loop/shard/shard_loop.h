@@ -31,6 +31,7 @@
 #include "loop/idle_spin.h"
 #include "loop/long_command.h"
 #include "loop/loop_stats.h"
+#include "loop/order/write_order.h"
 #include "loop/parked_clients.h"
 #include "loop/remote_requests.h"
 #include "loop/reply_sender.h"
@@ -54,6 +55,7 @@ struct ShardPool {
 
   World world;
   MemoryLedger ledger;
+  std::shared_ptr<KeyHolds> holds = std::make_shared<KeyHolds>();
   std::vector<Exchange*> exchanges;  // by index, as the others
   std::vector<Shard*> shards;
   std::vector<ShardLoop*> loops;
@@ -178,6 +180,7 @@ class ShardLoop final : public ConnectionOwner, public BusyHost {
   // On the shard's own thread: that script is its own.
   bool has_slow_script() const { return has_long_command() && serves_busy(); }
 
+  // --- shard_loop_tick.cc
   void OnTick();
   // How late the next tick may come while nothing happens.
   int64_t IdleWaitMs() const;
@@ -205,6 +208,7 @@ class ShardLoop final : public ConnectionOwner, public BusyHost {
   ShardBorrower borrower_;
   RemoteRequests remote_;
   CommandRouter router_;
+  WriteOrder order_;
   std::vector<Connection*> ready_;
   std::vector<Session*> noted_;  // with new output, from the outbox
   ParkedClients parked_;

@@ -20,6 +20,9 @@ void ShardLoop::Join(ShardPool* group) {
   remote_.Join(&group->world, &group->exchanges);
   shard_->services().router = &router_;
   shard_->ShareMemory(&group->ledger);
+  order_.Join(group->holds, [this] {
+    for (size_t i = 0; pool_ != nullptr && i < pool_->loops.size(); ++i) pool_->Wake(i);
+  });
   std::vector<const ClientTable*> tables;
   for (const ShardLoop* loop : group->loops) tables.push_back(&loop->clients_);
   limits_.Share(std::move(tables));
@@ -32,6 +35,10 @@ void ShardLoop::JoinCluster(cluster::ShardGroups* groups, std::optional<NodeAcce
   remote_.JoinCluster(groups);
   groups->thread_moves().set_serve_all(
       [this] { return remote_.ReceiveAll() && !remote_.has_late(); });
+  using enum WriteOrder::Forwarded;
+  order_.JoinCluster(&groups->calls().link(), !access                   ? kNone
+                                              : access->for_all_clients ? kAll
+                                                                        : kStandalone);
   if (!access) return;
   forwarder_ = std::make_unique<NodeForwarder>(NodeForwarder::Parts{.loop = loop_,
                                                                     .shard = shard_,

@@ -58,9 +58,10 @@ bool Consensus::PassToShards(NodeId from, std::string_view payload) {
     ++messages_dropped_;
     return true;
   }
-  context_.shared_state->messages_in.Add(published->first.size() + published->second.size());
+  context_.shared_state->messages_in.Add(published->channel.size() + published->text.size());
   ToShard message{.kind = ToShard::Kind::kMessage};
-  message.payloads = {std::string(published->first), std::string(published->second)};
+  message.number = published->is_sharded ? 1 : 0;
+  message.payloads = {std::string(published->channel), std::string(published->text)};
   context_.Note(0, std::move(message));
   return true;
 }

@@ -156,7 +156,7 @@ bool Attempt::RequestSteps(PartitionId partition, bool may_wait) {
     party.then = is_asked_again ? CallMessage::Then::kAnswer : CallMessage::Then::kConfirm;
   }
   party.next.then = party.then;
-  party.next.now = time_;
+  party.next.now = is_one_request_ ? UnixMs() : time_;
   return Request(partition, &party, CallMessage::Kind::kRun);
 }
 
@@ -199,6 +199,7 @@ void Attempt::Send(bool is_last) {
   const bool is_next_in_order = unsent_.size() == 1 && parties_.rbegin()->first == unsent_[0] &&
                                 !parties_.rbegin()->second.is_held;
   const bool may_wait = is_next_in_order || !parts_.holds_locks;
+  is_one_request_ = is_last && is_next_in_order && parties_.size() == 1;
   if (!node_calls_.empty()) state_ = State::kRunning;
   if (early_primary_.has_value()) unsent_ = {*early_primary_};
   for (const PartitionId partition : std::exchange(unsent_, {})) {

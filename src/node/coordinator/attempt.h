@@ -137,7 +137,9 @@ class Attempt {
   void LookAtNodes(MonoUs now);
 
   Parts parts_;
+  // The instant of all its steps, so that no key expires between two of them.
   UnixMs time_;
+  bool is_one_request_ = false;  // then the leader's clock says when that is
   State state_ = State::kIdle;
   Phase phase_ = Phase::kSteps;
   std::map<PartitionId, Party> parties_;

@@ -271,7 +271,14 @@ void PlanOverCopies(Stage& stage) {
   if (HasFetchedTooMuch(stage)) return stage.Reply(std::string(kCopiesTooLarge));
   Scratch& scratch = Restore(stage);
   const bool has_patterns = stage.number() == 1 && ReadsByPattern(*call.command, stage.argv());
-  if (has_patterns && FetchByPatterns(stage, scratch)) return;
+  if (has_patterns && FetchByPatterns(stage, scratch)) {
+    const auto is_available = [&](const CopiedKeys::Key& key) {
+      return stage.state().services().cluster->IsAvailable(key.db, key.name);
+    };
+    if (std::ranges::any_of(stage.StateAs<CopiedKeys>().keys, is_available))
+      stage.Reply(EncodedError(errors::kSortOfAvailable));
+    return;
+  }
   Scratch::Result result = stage.RunInScratch();
   if (!WriteBack(stage, scratch, &result)) return stage.Reply(std::move(result.reply));
   stage.EndWithReply(std::move(result.reply), Stage::Holds::kUnlessError);

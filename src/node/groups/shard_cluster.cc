@@ -1,5 +1,6 @@
 #include "node/groups/shard_cluster.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -47,8 +48,16 @@ ClusterInterface::Scanned ShardCluster::ScanOf(PartitionId partition, int64_t be
   return {.is_gone = former.WasLostDuring(partition, began_s)};
 }
 
-void ShardCluster::Publish(std::string_view channel, std::string_view message) {
-  state_->post.Publish(EncodeMessage(channel, message));
+void ShardCluster::Publish(ChannelKind kind, std::string_view channel, std::string_view message) {
+  // A shard channel's subscribers are where its slot is, or on any standalone port.
+  const auto has_standalone_port = [](const ClusterNodeView& node) {
+    return !node.myself && (node.standalone_port != 0 || node.standalone_tls_port != 0);
+  };
+  const bool is_sharded = kind == ChannelKind::kShardChannel;
+  const ClusterMap& map = state_->map();
+  if (!is_sharded ||
+      (map.Has(kFeatureKeyHolds) && std::ranges::any_of(map.nodes, has_standalone_port)))
+    state_->post.Publish(EncodeMessage({channel, message, is_sharded}));
 }
 
 void ShardCluster::Ask(AdminRequest admin_request) {

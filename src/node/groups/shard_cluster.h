@@ -35,7 +35,10 @@ class ShardCluster final : public ClusterInterface {
     return state_->shared().changes.Read(place, visit, with_available);
   }
   Scanned ScanOf(PartitionId partition, int64_t began_s) const override;
-  void Publish(std::string_view channel, std::string_view message) override;
+  bool IsAvailable(DbIndex db, std::string_view key) const override {
+    return !state_->available.IsPlainlyStrong(db, key);
+  }
+  void Publish(ChannelKind kind, std::string_view channel, std::string_view message) override;
   const ClusterMap& cluster_map() const override { return state_->map(); }
   std::string_view RefusalOfText(std::string_view name, size_t bytes) const override {
     return metadata_->RefusalOfText(name, bytes);

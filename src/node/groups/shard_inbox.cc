@@ -140,8 +140,9 @@ void ShardInbox::HandleForNode(ToShard& message) {
                                            static_cast<int64_t>(message.number), state_->now());
     case ToShard::Kind::kMessage:
       state_->shared().messages_in.Remove(message.payloads[0].size() + message.payloads[1].size());
-      PublishToAll(state_->services(), ChannelKind::kChannel, message.payloads[0],
-                   message.payloads[1]);
+      PublishToAll(state_->services(),
+                   message.number == 0 ? ChannelKind::kChannel : ChannelKind::kShardChannel,
+                   message.payloads[0], message.payloads[1]);
       return;
     case ToShard::Kind::kText:
       return state_->parts.run_alone([this, change = std::move(*message.change)] {

@@ -78,7 +78,7 @@ struct ToShard {
     kSaveSome,    // like kSave, but in stretches; repeating the number asks for the next stretch
     kSaveNoMore,  // number
     kCheckpoint,  // payloads[0]: path; write a checkpoint of all partitions there
-    kMessage,     // payloads: a channel, and a message published to it on another node
+    kMessage,     // payloads: a channel, and a message from another node; number: 1 if sharded
     kText,        // change: made on another node, or before this process started
     kTextLocked,  // to the first shard. term: a shard, which now holds MetadataLock; number: its ticket
     kTextKept,    // number: of a metadata change made here, which is now committed

@@ -261,9 +261,9 @@ void Participant::ExpireKeysOf(const CallMessage& request) {
 void Participant::Run(const CallMessage& request, const LockSet& locks) {
   const Name name{request.partition, request.id};
   const MonoUs now = link_->now();
-  // Never earlier than what this shard has done before, which a time to live would show.
-  const UnixMs time = std::max(request.now, state().shard().now());
+  const UnixMs time = request.now == UnixMs() ? state().shard().now() : request.now;
   Hold& hold = holds_.try_emplace(name, Hold{time, now}).first->second;
+  hold.now = time;
   hold.due = std::max(hold.due, now + kLockLeaseUs);
   Void(request, &hold);
   ExpireKeysOf(request);

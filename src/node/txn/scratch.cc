@@ -44,6 +44,7 @@ std::string_view EffectReplayer::Apply(DbIndex db, Argv argv) {
 
 Scratch::Scratch(const ShardGroupsParts& parts)
     : options_(parts.options),
+      served_(parts.shard),
       shard_(parts.options, parts.commands, parts.types, parts.config, parts.clock) {
   shard_.eviction().Suspend(true);
   shard_.services().stats->track_latency = false;
@@ -68,6 +69,7 @@ Scratch::~Scratch() {
 
 void Scratch::Begin(UnixMs now) {
   now_ = now;
+  shard_.eviction().budget().set_limit_bytes(served_->eviction().budget().limit_bytes());
   keyspace().SetNow(now, ClockKindOf(options_->eviction.policy));
 }
 

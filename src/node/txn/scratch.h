@@ -70,6 +70,7 @@ class Scratch final : private EffectSink {
   void OnUnitEnd(uint64_t /*unit*/) override {}
 
   const EngineOptions* options_;
+  Shard* served_;
   CommandLogOptions no_log_options_{.threshold = -1};
   CommandLog no_log_{&no_log_options_};
   Shard shard_;

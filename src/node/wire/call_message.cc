@@ -83,7 +83,7 @@ constexpr uint64_t GreatestOf(bool /*type*/) {
   return 1;
 }
 constexpr uint64_t GreatestOf(CallMessage::Kind /*type*/) {
-  return static_cast<uint64_t>(CallMessage::Kind::kReadAnswer);
+  return CallMessage::kKindCount - 1;
 }
 constexpr uint64_t GreatestOf(CallMessage::Verdict /*type*/) {
   return static_cast<uint64_t>(CallMessage::Verdict::kTooLarge);

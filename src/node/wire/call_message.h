@@ -173,8 +173,12 @@ struct CallMessage {
     // The first has number 1 if copies are to answer. An earlier release answers only the first.
     kRead,
     kReadAnswer,  // serial; answers: the replies. kNotLeader, kConflict: a key is not current there
+    // --- About the keys of a pipeline (loop/order/); serial: of the hold
+    kHoldKeys,    // answers: the cells, of two bytes each, the lower first
+    kHoldAnswer,  // kConflict: one of them is held or wanted
+    kFreeKeys,
   };
-  static constexpr size_t kKindCount = static_cast<size_t>(Kind::kReadAnswer) + 1;
+  static constexpr size_t kKindCount = static_cast<size_t>(Kind::kFreeKeys) + 1;
   enum class Verdict : uint8_t {
     kOk,
     kConflict,   // another transaction has the locks, and the request may not wait
@@ -200,7 +204,7 @@ struct CallMessage {
   bool is_first = false;       // kRun: nothing is held in the partition yet
   bool may_wait = false;       // kRun
   Then then = Then::kConfirm;  // kRun
-  UnixMs now{};                // kRun
+  UnixMs now{};                // kRun: the instant of its steps. 0: when they run
   LockRequest locks{};
   std::vector<Step> steps{};
   std::vector<uint64_t> voided{};          // numbers of earlier steps that do not count

@@ -22,25 +22,26 @@ constexpr uint8_t kLoadDetail = 22;
 constexpr char kHoldQuestion = 23;
 constexpr uint8_t kDigestWord = 24;
 constexpr uint8_t kDiskExcess = 25;
+constexpr uint8_t kShardMessage = 28;
 
 }  // namespace
 
-std::string EncodeMessage(std::string_view channel, std::string_view message) {
+std::string EncodeMessage(const PublishedMessage& message) {
   std::string bytes;
   ByteWriter writer(&bytes);
-  writer.U8(kMessage);
-  writer.Blob(channel);
-  writer.Blob(message);
+  writer.U8(message.is_sharded ? kShardMessage : kMessage);
+  writer.Blob(message.channel);
+  writer.Blob(message.text);
   return bytes;
 }
 
-std::optional<std::pair<std::string_view, std::string_view>> DecodeMessage(std::string_view bytes) {
+std::optional<PublishedMessage> DecodeMessage(std::string_view bytes) {
   ByteReader reader(bytes);
   const uint8_t kind = reader.U8();
   const std::string_view channel = reader.Blob(SIZE_MAX);
   const std::string_view message = reader.Blob(SIZE_MAX);
-  if (!reader.done() || kind != kMessage) return std::nullopt;
-  return std::pair(channel, message);
+  if (!reader.done() || (kind != kMessage && kind != kShardMessage)) return std::nullopt;
+  return PublishedMessage{channel, message, kind == kShardMessage};
 }
 
 std::string EncodeAvailable(std::string_view message) {

@@ -22,9 +22,14 @@ inline constexpr char kTxnDetourKind = 26;
 inline constexpr char kTxnDetouredKind = 27;
 
 // A message for the subscribers of a channel, on whatever node they are.
-std::string EncodeMessage(std::string_view channel, std::string_view message);
+struct PublishedMessage {
+  std::string_view channel;
+  std::string_view text;
+  bool is_sharded = false;
+};
+std::string EncodeMessage(const PublishedMessage& message);
 // Views into `bytes`; nothing if they are not exactly one such message.
-std::optional<std::pair<std::string_view, std::string_view>> DecodeMessage(std::string_view bytes);
+std::optional<PublishedMessage> DecodeMessage(std::string_view bytes);
 
 // What owners of available keys tell one another (available/FORMAT.md).
 std::string EncodeAvailable(std::string_view message);

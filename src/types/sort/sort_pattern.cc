@@ -1,7 +1,9 @@
 #include "types/sort/sort_pattern.h"
 
+#include "command/cluster/cluster_interface.h"
 #include "command/cluster/cluster_router.h"
 #include "command/tier/readiness.h"
+#include "resp/errors.h"
 #include "store/tier/keyspace_tier.h"
 #include "types/hash/hash.h"
 #include "types/string/string.h"
@@ -56,6 +58,9 @@ std::optional<std::string> SortPattern::Lookup(CommandContext& context, std::str
   key.append(element).append(postfix_);
   const KeyRef ref = context.Key(key);
   if (error->empty() && IsElsewhere(context, ref.partition)) *error = kLookupElsewhere;
+  const ClusterInterface* const cluster = context.services.cluster;
+  if (error->empty() && cluster != nullptr && cluster->IsAvailable(context.session.db, key))
+    *error = errors::kSortOfAvailable;
   if (!error->empty()) return std::nullopt;
   const DbIndex db = context.session.db;
   KeyspaceTier* const tier = context.Owner(ref).tier();

@@ -45,7 +45,7 @@ class FakeCluster final : public ClusterInterface, public ClusterRouter {
   ChangesRead ReadChanges(std::string*, bool, const ChangeVisitor&) const override {
     return ChangesRead::kNotKept;
   }
-  void Publish(std::string_view channel, std::string_view message) override {
+  void Publish(ChannelKind /*kind*/, std::string_view channel, std::string_view message) override {
     published = std::string(channel) + ": " + std::string(message);
   }
   Scanned ScanOf(PartitionId, int64_t) const override { return {}; }
