@@ -3,7 +3,7 @@
 
 const assert = require('node:assert');
 const { test, before, after, beforeEach } = require('node:test');
-const { createClient, commandOptions, ErrorReply } = require('redis');
+const { createClient, ErrorReply, RESP_TYPES } = require('redis');
 const { port, lacks, until } = require('./common.js');
 
 let client;
@@ -28,7 +28,7 @@ test('values, buffers, numbers', async () => {
   assert.equal((await client.pTTL('k')) <= 50_000, true);
   const bytes = Buffer.from([0, 255, 13, 10]);
   await client.set('bytes', bytes);
-  assert.deepEqual(await client.get(commandOptions({ returnBuffers: true }), 'bytes'), bytes);
+  assert.deepEqual(await client.withTypeMapping({ [RESP_TYPES.BLOB_STRING]: Buffer }).get('bytes'), bytes);
   assert.equal(await client.incr('n'), 1);
   assert.equal(await client.append('k', 'alue'), 5);
   await client.mSet({ a: '1', b: '2' });
@@ -50,7 +50,7 @@ test('commands of one moment travel together', async () => {
 test('an iterator sees every key', async () => {
   await Promise.all(Array.from({ length: 500 }, (_, i) => client.set(`key:${i}`, i)));
   const seen = new Set();
-  for await (const key of client.scanIterator({ MATCH: 'key:*', COUNT: 30 })) seen.add(key);
+  for await (const keys of client.scanIterator({ MATCH: 'key:*', COUNT: 30 })) keys.forEach((key) => seen.add(key));
   assert.equal(seen.size, 500);
 });
 

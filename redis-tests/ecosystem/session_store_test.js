@@ -6,7 +6,7 @@ const assert = require('node:assert');
 const { test, before, after, beforeEach } = require('node:test');
 const express = require('express');
 const session = require('express-session');
-const RedisStore = require('connect-redis').default;
+const { RedisStore } = require('./session_store.js');
 const IoRedis = require('ioredis');
 const { createClient } = require('redis');
 const { port, until } = require('./common.js');
@@ -56,11 +56,6 @@ const clients = {
     const client = createClient({ socket: { host: '127.0.0.1', port } });
     client.on('error', () => {});
     await client.connect();
-    return { client, end: () => client.quit() };
-  },
-  ioredis: async () => {
-    const client = new IoRedis({ host: '127.0.0.1', port });
-    client.on('error', () => {});
     return { client, end: () => client.quit() };
   },
 };

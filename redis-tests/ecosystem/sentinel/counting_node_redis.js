@@ -1,5 +1,5 @@
 // node-redis for sentinel_clients_test.py. It counts the messages that it hears: a subscriber moves only when it is told to.
-const { createSentinel } = require("redis5");
+const { createSentinel } = require("redis");
 
 const sentinelRootNodes = process.env.TORC_TEST_PORTS.split(",").map((port) => ({ host: "127.0.0.1", port: Number(port) }));
 const authority = process.env.TORC_TEST_AUTHORITY;

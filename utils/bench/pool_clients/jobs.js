@@ -2,8 +2,8 @@
 // BullMQ's jobs or Express's sessions. Started by ../pools.py: jobs.js jobs|sessions PORT put|count COUNT
 const { setTimeout: sleep } = require('node:timers/promises');
 const { Queue, Worker } = require('bullmq');
-const RedisStore = require('connect-redis').default;
-const IoRedis = require('ioredis');
+const { RedisStore } = require('../../../redis-tests/ecosystem/session_store.js');
+const { createClient } = require('redis');
 
 const [kind, port, step, count] = process.argv.slice(2);
 const connection = { host: '127.0.0.1', port: Number(port) };
@@ -23,7 +23,7 @@ async function jobs() {
 }
 
 async function sessions() {
-  const store = new RedisStore({ client: new IoRedis(connection) });
+  const store = new RedisStore({ client: await createClient({ socket: connection }).on('error', () => {}).connect() });
   const fail = (error, value) => { if (error) throw error; return value; };
   let found = 0;
   for (const number of numbers) {
