@@ -147,7 +147,7 @@ class CrashReports(StartTest):
         self.addCleanup(os.sched_setaffinity, 0, cores)
         os.sched_setaffinity(0, {min(cores)})
         link = self.start("--busy-reply-threshold", "1", *args)
-        link.send("EVAL", "while true do end", 0, "a secret")
+        link.send("EVAL", "while true do end", 0, "a secret\n")
         other = Link(link.socket.getpeername()[1])
         deadline = time.monotonic() + 30
         while True:
@@ -159,10 +159,10 @@ class CrashReports(StartTest):
         return self.told()
 
     def test_it_names_the_command(self):
-        self.assertIn("executing: 'EVAL' 'while true do end' '0' 'a secret'", self.report())
+        self.assertIn("executing: 'EVAL' 'while true do end' '0' 'a secret\\x0a'", self.report("--hide-user-data-from-log", "no"))
 
     def test_it_hides_what_users_sent(self):
-        report = self.report("--hide-user-data-from-log", "yes")
+        report = self.report()
         self.assertIn("executing: 'EVAL'\n", report)
         self.assertNotIn("secret", report)
 

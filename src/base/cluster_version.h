@@ -38,5 +38,7 @@ inline constexpr ClusterFeature kFeatureFillWords{ClusterVersion::k5, "stale-ttl
 inline constexpr ClusterFeature kFeaturePrefixRecord{ClusterVersion::k5};
 // Holds on the keys of a pipeline, and SPUBLISH to all nodes.
 inline constexpr ClusterFeature kFeatureKeyHolds{ClusterVersion::k5};
+// Without a secret, nodes prove that they know a password.
+inline constexpr ClusterFeature kFeatureNodePasses{ClusterVersion::k5};
 
 }  // namespace torc

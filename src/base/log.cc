@@ -6,6 +6,8 @@
 #include <string>
 #include <utility>
 
+#include "base/text.h"
+
 namespace torc {
 namespace {
 
@@ -39,6 +41,7 @@ void Log(LogLevel level, const char* format, ...) {
   if (length < 0) return;
   const auto size =
       static_cast<size_t>(length) < sizeof(text) ? static_cast<size_t>(length) : sizeof(text) - 1;
+  BlankControls({text, size});
   if (Sink()) {
     Sink()(level, std::string_view(text, size));
   } else {

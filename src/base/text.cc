@@ -1,5 +1,6 @@
 #include "base/text.h"
 
+#include <algorithm>
 #include <charconv>
 #include <cmath>
 #include <cstdarg>
@@ -217,6 +218,11 @@ std::string Format(const char* format, ...) {
   }
   va_end(again);
   return out;
+}
+
+void BlankControls(std::span<char> text) {
+  std::ranges::replace_if(
+      text, [](unsigned char c) { return c < ' ' || c == 0x7f; }, ' ');
 }
 
 std::string Escaped(std::string_view bytes) {

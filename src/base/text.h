@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -64,6 +65,8 @@ inline constexpr const char* kUtf16Refusal = "it is encoded in UTF-16: save it a
 std::string FormatFixed(double value, int digits);
 // For logs and INFO: bytes outside printable ASCII as \xNN, quotes and backslashes escaped.
 std::string Escaped(std::string_view bytes);
+// Replaces each control character by a space, so that the text stays within its line.
+void BlankControls(std::span<char> text);
 std::string Hex(std::string_view bytes);
 
 // "1024", "2kb", "512mb", "1g": redis.conf's memory units (k = 1000, kb = 1024, any case).

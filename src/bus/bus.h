@@ -92,8 +92,9 @@ enum class BusRefusal : uint8_t {
   kTurnedAway,      // the other way round: a peer has not let us in
   kOtherClusterId,  // the node of another cluster with the same name and secret
   kAddressReused,   // the other end of kOtherNode
+  kUnproven,  // without a secret: it knows no password of the cluster, and has not been a member
 };
-inline constexpr size_t kBusRefusals = 11;
+inline constexpr size_t kBusRefusals = 12;
 
 struct BusCounters {
   uint64_t frames_in = 0;  // without hellos

@@ -53,7 +53,8 @@ SessionId DrawSession() {
   return SessionId(number);
 }
 
-FrameIdentity WithOwnSession(FrameIdentity identity) {
+FrameIdentity WithOwnSession(FrameIdentity identity, Dialled dialled) {
+  identity.has_dialled = dialled == Dialled::kByUs;
   identity.session = DrawSession();
   return identity;
 }
@@ -70,7 +71,7 @@ std::string HostOf(const std::string& address) {
 Conversation::Conversation(ConversationOwner* owner, const FrameIdentity& identity,
                            const DialTarget& target, Stream stream, const TlsContext* tls)
     : owner_(*owner),
-      identity_(WithOwnSession(identity)),
+      identity_(WithOwnSession(identity, target.dialled)),
       session_(&identity_, target.id),
       frames_(&identity_, &session_),
       stream_(std::move(stream)),
@@ -124,6 +125,8 @@ void Conversation::Take(const FrameStream::Frame& frame) {
       return Refuse(BusRefusal::kDamaged);
     case FrameVerdict::kForeign:
       return TakeForeign(frame);
+    case FrameVerdict::kUnproven:
+      return Refuse(BusRefusal::kUnproven);
     case FrameVerdict::kVersion:
       return Refuse(BusRefusal::kVersion);
   }

@@ -36,6 +36,9 @@ std::string_view Explain(BusRefusal why) {
              "has taken over the address of a node of this one, nothing needs to be done; else "
              "correct 'cluster-nodes' or 'cluster-join'. To move a node between clusters, drain "
              "it and remove its clusterdir";
+    case BusRefusal::kUnproven:
+      return "this node has a password, and the other does not know it. Without 'cluster-secret', "
+             "a new node needs the cluster's present password in 'requirepass' or its users";
     case BusRefusal::kAddressReused:
       return "another node has the address of the one that was there, or that one has lost its "
              "clusterdir. If it has moved, it reports its new address by itself";

@@ -140,8 +140,6 @@ class Node {
   bool groups_sleep() const { return groups_at_ == kNever; }
   // Returns topology(), or the state at the end of the local topology log if that is newer.
   TopologyState NewestTopology() const;
-  // Null before there is one. Valid until the next event.
-  const PlacementTable* placement() const { return view_.placement(); }
   // The partition's leader, as far as is known: from the local replica or from gossip, whichever is
   // newer, and failing both from the placement. If it is this node, the replica's CanPropose says
   // whether it is ready.

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/glob.h"
+#include "command/key_names.h"
 #include "resp/reply_writer.h"
 
 namespace torc {
@@ -32,6 +33,9 @@ class PubsubRegistry::Message {
           std::string_view text)
       : kind_(kind), pattern_(pattern), channel_(channel), text_(text) {}
 
+  bool IsFor(const Session& session) const {
+    return MayDoEverything(session) || MaySeeEvent(session, channel_, text_);
+  }
   std::string_view Bytes(int protocol) {
     Buffer& out = forms_[protocol == 2 ? 0 : 1];
     if (out.empty()) Encode(&out, protocol);
@@ -146,7 +150,8 @@ size_t PubsubRegistry::SendToAll(const Channel& channel, Message& message, Audie
   size_t receivers = 0;
   for (Session* session : channel.subscribers) {
     receivers += session->on_sentinel_port ? 0 : 1;
-    if (IsAmong(*session, audience)) outbox_->Send(*session, message.Bytes(session->protocol));
+    if (IsAmong(*session, audience) && message.IsFor(*session))
+      outbox_->Send(*session, message.Bytes(session->protocol));
   }
   return receivers;
 }

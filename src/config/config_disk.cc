@@ -111,7 +111,7 @@ Status ReplaceFile(const std::string& path, std::string_view content) {
   const std::string target = Resolved(path);
   const std::string temporary = target + ".tmp-" + std::to_string(::getpid());
   struct stat old = {};
-  const mode_t mode = ::stat(target.c_str(), &old) == 0 ? old.st_mode & 07777 : 0644;
+  const mode_t mode = ::stat(target.c_str(), &old) == 0 ? old.st_mode & 07777 : 0600;
   ::unlink(temporary.c_str());
   Status written = WriteNew(temporary, mode, content);
   if (written.ok() && ::rename(temporary.c_str(), target.c_str()) != 0) {

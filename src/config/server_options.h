@@ -60,8 +60,8 @@ struct ServerOptions {
   std::string log_file;
   LogLevel log_level = LogLevel::kNotice;
   LogStyle log_style;
-  bool hides_user_data = false;  // from the log
-  int audited_events = 0;        // bits of AuditedEvent
+  bool hides_user_data = true;  // from the log
+  int audited_events = 0;       // bits of AuditedEvent
   int64_t hz = 10;
   bool io_uring = true;  // where the kernel allows it
   int64_t busy_poll_us = 40;

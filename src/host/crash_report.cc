@@ -35,6 +35,16 @@ void PutNumber(uint64_t number) {
   Put(DecimalText::Unsigned(number).view());
 }
 
+// As Escaped, which allocates.
+void PutEscaped(std::string_view text) {
+  constexpr std::string_view kDigits = "0123456789abcdef";
+  for (const char& c : text) {
+    const auto byte = static_cast<uint8_t>(c);
+    const char escaped[] = {'\\', 'x', kDigits[byte >> 4], kDigits[byte & 15]};
+    Put(byte >= ' ' && byte <= '~' ? std::string_view(&c, 1) : std::string_view(escaped, 4));
+  }
+}
+
 void PutCommand() {
   constexpr size_t kArgsMax = 16;
   constexpr size_t kArgBytesMax = 128;
@@ -45,7 +55,7 @@ void PutCommand() {
   for (size_t i = 0; i < shown; ++i) {
     const std::string_view word = executing.args[i].substr(0, kArgBytesMax);
     Put(" '");
-    Put(word);
+    PutEscaped(word);
     Put("'");
     if (MayPrecedeSecret(word)) break;
   }

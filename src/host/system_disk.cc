@@ -118,7 +118,7 @@ int OpenFlags(Disk::Mode mode) {
 }  // namespace
 
 StatusOr<std::unique_ptr<File>> SystemDisk::Open(const std::string& path, Mode mode) {
-  const int fd = ::open(path.c_str(), OpenFlags(mode), 0644);
+  const int fd = ::open(path.c_str(), OpenFlags(mode), 0600);
   if (fd < 0) return SystemError(path, errno);
   std::unique_ptr<File> file = std::make_unique<SystemFile>(fd, path);
   if (mode != Mode::kReplace) return file;
@@ -152,7 +152,7 @@ Status SystemDisk::SyncDirectory(const std::string& path) {
 }
 
 Status SystemDisk::MakeDirectory(const std::string& path) {
-  if (::mkdir(path.c_str(), 0755) == 0) return Status::Ok();
+  if (::mkdir(path.c_str(), 0700) == 0) return Status::Ok();
   const int error = errno;
   struct stat info {};
   if (error == EEXIST && ::stat(path.c_str(), &info) == 0 && S_ISDIR(info.st_mode)) {
@@ -174,7 +174,7 @@ StatusOr<std::vector<std::string>> SystemDisk::List(const std::string& path) {
 }
 
 StatusOr<std::unique_ptr<DirectoryLock>> SystemDisk::Lock(const std::string& path) {
-  const int fd = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644);
+  const int fd = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   if (fd < 0) return SystemError(path, errno);
   auto lock = std::make_unique<SystemLock>(fd);
   if (::flock(fd, LOCK_EX | LOCK_NB) == 0) return std::unique_ptr<DirectoryLock>(std::move(lock));

@@ -54,10 +54,15 @@ void AddPoolStatsMetrics(const Reply& stats, MetricFamilies* out) {
 }
 
 void AddPrefixMetrics(const Reply& prefixes, MetricFamilies* out) {
+  // The name of a smaller family may be all or most of a key.
+  constexpr int64_t kFamilyKeysMin = 10;
   std::set<std::string> known;
   for (const Reply& row : prefixes.elements) {
+    const std::string& prefix = MemberOf(row, "prefix").text;
+    const bool is_family = prefix.contains('*') && MemberOf(row, "keys").integer >= kFamilyKeysMin;
+    if (!is_family && prefix != "*") continue;
     const std::string labels = Label("db", "db" + std::to_string(MemberOf(row, "db").integer)) +
-                               "," + Label("prefix", Escaped(MemberOf(row, "prefix").text));
+                               "," + Label("prefix", Escaped(prefix));
     // Prometheus refuses a page that has a series twice.
     if (!known.insert(labels).second) continue;
     AddReplyGauge("torc_prefix_keys", labels, MemberOf(row, "keys"), out);

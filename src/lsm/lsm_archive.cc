@@ -104,6 +104,7 @@ Status MakeLsmArchive(const std::string& kept, const std::string& path, uint64_t
   std::erase_if(earlier,
                 [&](const fs::path& other) { return other.extension() != folder.extension(); });
   fs::create_directory(folder, error);
+  if (!error) fs::permissions(folder, fs::perms::owner_all, error);
   TORC_RETURN_IF_ERROR(StatusOfFiles(error, path));
   for (const fs::path& from : PathsIn(kept, &error)) {
     if (from.filename().string().starts_with("temp-")) continue;

@@ -60,6 +60,7 @@ StatusOr<std::optional<std::string>> TierFolder::Prepare() {
   std::error_code error;
   fs::remove_all(live(), error);
   if (!error) fs::create_directory(live(), error);
+  if (!error) fs::permissions(live(), fs::perms::owner_all, error);
   TORC_RETURN_IF_ERROR(StatusOfFiles(error, live()));
   std::optional<std::string> kept;
   for (const uint64_t number : KeptNumbers()) {

@@ -39,9 +39,9 @@ Status LinkProof::SetSecrets(const ClusterSecrets& secrets) {
       "it");
 }
 
-void LinkProof::SetCluster(uint64_t cluster_id, bool all_tell_id) {
+void LinkProof::SetCluster(uint64_t cluster_id, bool all_have_passes) {
   cluster_id_ = cluster_id;
-  all_tell_id_ = all_tell_id;
+  all_have_passes_ = all_have_passes;
 }
 
 std::string LinkProof::IdSuffix() const {
@@ -53,14 +53,11 @@ std::string LinkProof::Challenge(ClientId connection) const {
 }
 
 std::string LinkProof::Answer(std::string_view challenge) const {
-  const bool has_id = challenge.find('@') != std::string_view::npos;
-  // If all our nodes send an id, one that sends none belongs to another cluster, and rejects this
-  // response.
-  return has_id || all_tell_id_ ? Tag(challenge) + IdSuffix() : Tag(challenge);
+  return Tag(challenge) + IdSuffix();
 }
 
 std::string LinkProof::Tag(std::string_view challenge) const {
-  if (authenticator_ == nullptr) return {};
+  if (authenticator_ == nullptr) return Hex(passes_.Prove(SignedText(challenge)));
   std::string tag(authenticator_->tag_bytes(), '\0');
   const std::lock_guard lock(mutex_);
   authenticator_->Sign(SignedText(challenge), tag);
@@ -69,11 +66,12 @@ std::string LinkProof::Tag(std::string_view challenge) const {
 
 bool LinkProof::Admits(ClientId connection, std::string_view answer, bool is_local) const {
   const size_t at = answer.find('@');
-  if (at == std::string_view::npos ? all_tell_id_.load() : answer.substr(at) != IdSuffix()) {
-    return false;
-  }
-  if (authenticator_ == nullptr) return is_local;
+  if (at == std::string_view::npos || answer.substr(at) != IdSuffix()) return false;
   const std::optional<std::string> tag = ParseHexBytes(answer.substr(0, at));
+  if (authenticator_ == nullptr) {
+    return is_local && (!all_have_passes_ ||
+                        passes_.Admits(SignedText(Challenge(connection)), tag.value_or("")));
+  }
   const std::lock_guard lock(mutex_);
   return tag.has_value() && authenticator_->Accepts(SignedText(Challenge(connection)), *tag);
 }

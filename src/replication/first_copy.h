@@ -11,7 +11,7 @@
 
 #include "base/progress.h"
 #include "replication/copy_spool.h"
-#include "store/rdb_dialect.h"
+#include "store/type_ops.h"
 
 namespace torc {
 

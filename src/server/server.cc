@@ -23,6 +23,7 @@
 #include "host/peer_socket.h"
 #include "host/startup_pages.h"
 #include "host/usable_cores.h"
+#include "node/admin/cluster_checks.h"
 #include "torc/version.h"
 
 namespace torc {
@@ -44,6 +45,12 @@ int64_t UsualMemoryLimit(size_t machine_bytes) {
 std::string ResolvedPath(const std::string& path) {
   char resolved[PATH_MAX];
   return realpath(path.c_str(), resolved) == nullptr ? path : std::string(resolved);
+}
+
+// In a cluster, which has its own log.
+Status FollowLogOptions(const cluster::ClusterOptions& options, AofOptions* log) {
+  return cluster::CheckDurability(options, {.log = std::exchange(log->enabled, false),
+                                            .sync = log->fsync == FsyncPolicy::kAlways});
 }
 
 }  // namespace
@@ -68,12 +75,14 @@ Server::Server() : types_(AllTypes()) {
   DeclareAofOptions(config_, &append_log_options_,
                     {.switched =
                          [this] {
-                           if (cluster_clock_ != nullptr) return FollowLogOptionsInCluster();
+                           if (cluster_clock_ != nullptr)
+                             return FollowLogOptions(cluster_options_, &append_log_options_);
                            return append_log_ ? append_log_->Switch() : Status::Ok();
                          },
                      .policy_changed =
                          [this] {
-                           if (cluster_clock_ != nullptr) return FollowLogOptionsInCluster();
+                           if (cluster_clock_ != nullptr)
+                             return FollowLogOptions(cluster_options_, &append_log_options_);
                            return append_log_ ? append_log_->ApplyPolicy() : Status::Ok();
                          }});
   DeclareReplicationOptions(config_, &replication_options_, [this] {

@@ -125,9 +125,6 @@ class Server final : public ServerControl {
   // Before the shards are made; behind them.
   Status CheckNothingIsPassedOver();
   Status PrepareCluster();
-  // A cluster has its own log: Redis's directives are a demand on it.
-  Status ObeyDurabilityLines();
-  Status FollowLogOptionsInCluster();
   void AddClusterPorts();
   // Whether it could be started, for --check-config.
   Status CheckCluster();

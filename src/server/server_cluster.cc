@@ -53,6 +53,23 @@ std::string PlaceOfNode(const cluster::ClusterOptions& options, uint16_t port) {
                 port);
 }
 
+// A cluster has its own log: Redis's directives are a demand on it.
+Status ObeyDurabilityLines(const ConfigRegistry& config, const AofOptions& log,
+                           const SnapshotSettings& snapshots, const ReplicationOptions& replication,
+                           cluster::ClusterOptions* options) {
+  const bool is_off = config.WasGiven("appendonly") && !log.enabled;
+  const cluster::AskedDurability asked = {
+      .log = config.WasGiven("appendonly") && log.enabled,
+      .sync = !is_off && log.fsync == FsyncPolicy::kAlways,
+      .snapshots = config.WasGiven("save") && !snapshots.save_points.empty(),
+      .replicas = replication.lag_max_s == 0 ? 0 : replication.replicas_to_write};
+  if (asked.sync && !config.WasGiven("cluster-durability")) {
+    options->durability = cluster::DurabilitySetting::kDisk;
+    Log(LogLevel::kNotice, "Cluster: 'appendfsync always' means 'cluster-durability disk'");
+  }
+  return cluster::CheckDurability(*options, asked);
+}
+
 }  // namespace
 
 // The write-ahead log takes the place of log and snapshots. What these have left in the folder is
@@ -74,26 +91,6 @@ Status Server::CheckNothingIsPassedOver() {
                name.c_str(), options_.working_directory.c_str()));
   }
   return Status::Ok();
-}
-
-Status Server::ObeyDurabilityLines() {
-  const bool is_off = config_.WasGiven("appendonly") && !append_log_options_.enabled;
-  const cluster::AskedDurability asked = {
-      .log = config_.WasGiven("appendonly") && append_log_options_.enabled,
-      .sync = !is_off && append_log_options_.fsync == FsyncPolicy::kAlways,
-      .snapshots = config_.WasGiven("save") && !snapshot_settings_.save_points.empty(),
-      .replicas = replication_options_.lag_max_s == 0 ? 0 : replication_options_.replicas_to_write};
-  if (asked.sync && !config_.WasGiven("cluster-durability")) {
-    cluster_options_.durability = cluster::DurabilitySetting::kDisk;
-    Log(LogLevel::kNotice, "Cluster: 'appendfsync always' means 'cluster-durability disk'");
-  }
-  return cluster::CheckDurability(cluster_options_, asked);
-}
-
-Status Server::FollowLogOptionsInCluster() {
-  return cluster::CheckDurability(cluster_options_,
-                                  {.log = std::exchange(append_log_options_.enabled, false),
-                                   .sync = append_log_options_.fsync == FsyncPolicy::kAlways});
 }
 
 Status Server::PrepareCluster() {
@@ -124,7 +121,8 @@ Status Server::PrepareCluster() {
   const int64_t http_port = AbsolutePort(options_.http_port, options_.port);
   TORC_RETURN_IF_ERROR(cluster::CheckClusterPorts(
       cluster_options_, {.port = options_.port, .tls_port = tls_.port(), .http_port = http_port}));
-  TORC_RETURN_IF_ERROR(ObeyDurabilityLines());
+  TORC_RETURN_IF_ERROR(ObeyDurabilityLines(config_, append_log_options_, snapshot_settings_,
+                                           replication_options_, &cluster_options_));
   if (!cluster::IsDiskless(cluster_options_)) TORC_RETURN_IF_ERROR(CheckNothingIsPassedOver());
   cluster_clock_ = std::make_unique<cluster::ClusterClock>(&clock_);
   engine_options_.keyspace.partition_count = static_cast<int>(cluster_options_.partitions);

@@ -13,10 +13,13 @@
 
 #include "base/cluster_version.h"
 #include "base/ids.h"
-#include "store/rdb_dialect.h"
 #include "store/value_limits.h"
 
 namespace torc {
+
+// How an RDB file has the TTLs of hash fields: beside the record, in version 10, which every Redis since 7.0
+// loads without them; or as Redis 7.4 or Valkey 9 has them, in a version that older ones refuse.
+enum class RdbDialect : uint8_t { kOwn, kRedis, kValkey };
 
 class BlockMover;  // base/memory.h
 class Entry;

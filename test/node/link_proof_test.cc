@@ -26,30 +26,48 @@ TEST_CASE("who knows the secret is let in, on the connection that was asked") {
   CHECK_FALSE(node.Admits(ClientId(7), "", true));
 }
 
-TEST_CASE("a node of another cluster is not let in, nor one without an id once all have one") {
+TEST_CASE("a node of another cluster is not let in, nor one without an id") {
   CountingEntropy entropy;
   LinkProof node("secret", "torc", &entropy);
   LinkProof other("secret", "torc", &entropy);
-  node.SetCluster(1, false);
-  other.SetCluster(2, false);
+  node.SetCluster(1, true);
+  other.SetCluster(2, true);
   const std::string challenge = node.Challenge(ClientId(7));
   CHECK_FALSE(node.Admits(ClientId(7), other.Answer(challenge), true));
-  other.SetCluster(1, false);
+  other.SetCluster(1, true);
   const std::string answer = other.Answer(challenge);
-  const std::string without_id = answer.substr(0, answer.find('@'));
-  CHECK(node.Admits(ClientId(7), without_id, false));
-  CHECK(node.Answer("no id").find('@') == std::string::npos);
-  node.SetCluster(1, true);
   CHECK(node.Admits(ClientId(7), answer, false));
-  CHECK_FALSE(node.Admits(ClientId(7), without_id, true));
-  CHECK(node.Answer("no id").find('@') != std::string::npos);
+  CHECK_FALSE(node.Admits(ClientId(7), answer.substr(0, answer.find('@')), true));
 }
 
 TEST_CASE("without a secret only this machine's processes are let in") {
   CountingEntropy entropy;
   const LinkProof node("", "torc", &entropy);
-  CHECK(node.Admits(ClientId(7), "none", true));
-  CHECK_FALSE(node.Admits(ClientId(7), "none", false));
+  const std::string answer = node.Answer(node.Challenge(ClientId(7)));
+  CHECK(node.Admits(ClientId(7), answer, true));
+  CHECK_FALSE(node.Admits(ClientId(7), answer, false));
+}
+
+TEST_CASE("without a secret a password has to be known, or the members' key") {
+  CountingEntropy entropy;
+  const auto with_password = [&](std::string_view password) {
+    auto proof = std::make_unique<LinkProof>("", "torc", &entropy);
+    AclUsers users;
+    users.SetDefaultPassword(password);
+    proof->passes().SetUsers(users);
+    return proof;
+  };
+  const auto node = with_password("right");
+  const auto admits = [&](const LinkProof& caller) {
+    return node->Admits(ClientId(7), caller.Answer(node->Challenge(ClientId(7))), true);
+  };
+  CHECK(admits(*with_password("right")));
+  CHECK_FALSE(admits(*with_password("")));
+  const auto member = with_password("former");
+  CHECK_FALSE(admits(*member));
+  node->passes().SetMemberKey("key");
+  member->passes().SetMemberKey("key");
+  CHECK(admits(*member));
 }
 
 TEST_CASE("nodes one step apart in a change of the secret admit each other, and then not the old") {

@@ -38,6 +38,17 @@ bool HasRightTag(const FrameIdentity& identity, std::string_view bytes, std::str
   return tag.size() == kCrcBytes && LoadLe<uint32_t>(tag.data()) == Crc32c(0, bytes);
 }
 
+constexpr size_t kProofBytesMax = 1024;
+
+std::string ProvenText(bool has_dialled, NodeId sender, SessionId session, SessionId echo) {
+  std::string text = has_dialled ? "torc dials:" : "torc accepts:";
+  ByteWriter writer(&text);
+  writer.U64(sender.value());
+  writer.U64(session.value());
+  writer.U64(echo.value());
+  return text;
+}
+
 }  // namespace
 
 bool FrameAuthenticator::Accepts(std::string_view bytes, std::string_view tag) const {
@@ -151,6 +162,10 @@ void FrameSession::MakeHello(std::string* out) {
   if (sends_cluster_id()) writer.U64(identity_.cluster_id);
   if (hello_version_ >= kVersionWithShards) writer.U16(identity_.shard_count);
   const SessionId echo = greeted_session_ != SessionId() ? greeted_session_ : peer_session_;
+  if (hello_version_ >= kVersionWithProofs && identity_.proofs != nullptr) {
+    writer.Blob(identity_.proofs->Prove(
+        ProvenText(identity_.has_dialled, identity_.self, identity_.session, echo)));
+  }
   Append(FrameKind::kHello, echo, payload, out);
 }
 
@@ -190,6 +205,8 @@ OpenedFrame FrameSession::TakeHello(const FrameHeader& head, std::string_view pa
   std::optional<uint64_t> cluster_id;
   if (highest >= kVersionWithClusterId && !in.done()) cluster_id = in.U64();
   const uint16_t shard_count = highest >= kVersionWithShards && cluster_id ? in.U16() : 0;
+  const bool has_proofs = highest >= kVersionWithProofs;
+  const std::string_view proofs = has_proofs && !in.done() ? in.Blob(kProofBytesMax) : "";
   if (!in.done()) return {FrameVerdict::kDamaged};
   hello_version_ = highest;
   if (head.echo != identity_.session) {
@@ -201,6 +218,11 @@ OpenedFrame FrameSession::TakeHello(const FrameHeader& head, std::string_view pa
   if (highest < std::max(theirs.min, identity_.versions.min)) return {FrameVerdict::kVersion};
   // An older hello of the same conversation may arrive late.
   if (head.session < peer_session_) return {FrameVerdict::kReplayed};
+  if (has_proofs && identity_.proofs != nullptr && head.session != peer_session_ &&
+      !identity_.proofs->Admits(
+          ProvenText(!identity_.has_dialled, head.sender, head.session, head.echo), proofs)) {
+    return {FrameVerdict::kUnproven};
+  }
   peer_ = head.sender;
   peer_session_ = head.session;
   version_ = highest;

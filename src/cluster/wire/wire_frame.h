@@ -16,8 +16,8 @@
 //
 //   Versions. A hello says which versions of the payloads a node speaks; both use the highest they
 //   share. From version 2 on a hello also carries the cluster id of its sender, and from version 3
-//   on its number of shards. Version 4 adds compressed frames. Later ones only stand for the
-//   cluster's version, so that a hello can refuse a node below it.
+//   on its number of shards. Version 4 adds compressed frames, and 6 proofs. Each also stands for a
+//   version of the cluster, so that a hello can refuse a node below it.
 //
 // Pure: sessions know no socket and no clock. The socket's owner resends frames that were refused
 // before the hello, or leaves that to the protocol's own retries.
@@ -61,6 +61,14 @@ class FrameAuthenticator {
   virtual bool Accepts(std::string_view bytes, std::string_view tag) const;
 };
 
+// How a node proves to be one where no secret signs the frames. Thread-safe.
+class NodeProofs {
+ public:
+  virtual ~NodeProofs() = default;
+  virtual std::string Prove(std::string_view text) const = 0;
+  virtual bool Admits(std::string_view text, std::string_view proofs) const = 0;
+};
+
 // Identifies the cluster on the wire: frames of another one are refused.
 using ClusterTag = StrongId<struct ClusterTagTag, uint64_t>;
 // Identifies one run of a process; larger than those of earlier runs.
@@ -69,6 +77,7 @@ using SessionId = StrongId<struct SessionIdTag, uint64_t>;
 inline constexpr uint8_t kVersionWithClusterId = 2;
 inline constexpr uint8_t kVersionWithShards = 3;
 inline constexpr uint8_t kVersionWithCompression = 4;
+inline constexpr uint8_t kVersionWithProofs = 6;
 
 struct FrameVersions {
   uint8_t min = 1;
@@ -84,6 +93,8 @@ struct FrameIdentity {
   const FrameAuthenticator* authenticator = nullptr;
   uint64_t cluster_id = 0;   // chosen at bootstrap; 0: this node belongs to no cluster yet
   uint16_t shard_count = 0;  // of shards that have streams of their own
+  const NodeProofs* proofs = nullptr;  // null: none are given or asked for
+  bool has_dialled = false;  // so that the proof of who accepts is worth nothing to who dials
 };
 
 enum class FrameVerdict : uint8_t {
@@ -95,6 +106,7 @@ enum class FrameVerdict : uint8_t {
   kDamaged,       // not a frame, truncated, or with a wrong tag
   kForeign,       // another cluster, another receiver, another sender than the session's
   kVersion,       // no version in common, or the frame's is not one of ours
+  kUnproven,      // a hello without a valid proof
 };
 
 struct OpenedFrame {

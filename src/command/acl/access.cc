@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/text.h"
 #include "command/acl/audit_log.h"
 #include "command/context.h"
 #include "command/observers/client_line.h"
@@ -49,7 +50,15 @@ void SettleTraffic(Session& session) {
 AclVerdict CheckAccess(const Session& session, const Command& command, Argv argv) {
   if (MayDoEverything(session)) return {};
   AclCall call(command, argv, SelectedFor(session));
+  if (command.Is(Fanout::kHotKeys) && !MaySeeAllKeys(session)) return {AclDenial::kCommand};
   return session.user->Check(call);
+}
+
+bool SetsPassword(const Command& command, Argv argv) {
+  for (size_t i = 2; command.Is(Fanout::kSetConfig) && i + 1 < argv.size(); i += 2) {
+    if (EqualsIgnoreCase(argv[i], "requirepass")) return true;
+  }
+  return false;
 }
 
 bool MayReadAllKeys(const CommandContext& context) {

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "command/key_names.h"
 #include "command/session/session.h"
 #include "command/users/acl_log.h"
 #include "command/users/acl_users.h"
@@ -21,12 +22,6 @@ struct AccessControl {
   AclLog log;
 };
 
-// Whether ACL checks can be skipped, as for nearly all clients. A session without a user is
-// internal to the engine.
-inline bool MayDoEverything(const Session& session) {
-  return session.user == nullptr || session.user->unrestricted();
-}
-
 // Whether what the session does counts for its user. Another node's link does not: the commands on it
 // count where their clients are.
 inline bool CountsForUser(const Session& session) {
@@ -40,6 +35,9 @@ void SettleTraffic(Session& session);
 AclVerdict CheckAccess(const Session& session, const Command& command, Argv argv);
 // For SORT's BY and GET: whether the session's user may run the command and read any key.
 bool MayReadAllKeys(const CommandContext& context);
+
+// Whether the call is a CONFIG SET of requirepass.
+bool SetsPassword(const Command& command, Argv argv);
 
 // Returns the text of a refusal, without the error code: "No permissions to access a key".
 // `verbose` names the key or channel, as ACL DRYRUN does.

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/text.h"
+#include "command/key_names.h"
 
 namespace torc {
 
@@ -28,7 +29,13 @@ void Monitors::Show(std::string_view line, Audience audience) {
     if (audience == Audience::kStandalone && !session->standalone) continue;
     // Behind the reply to its QUIT a client gets nothing more.
     if (session->reply_mode != ReplyMode::kOn || session->close_after_reply) continue;
-    outbox_->Send(*session, line);
+    if (MaySeeAllKeys(*session)) {
+      outbox_->Send(*session, line);
+    } else {
+      // Up to the end of the command's name.
+      const size_t end = line.find('"', line.find("] \"") + 3) + 1;
+      outbox_->Send(*session, std::string(line.substr(0, end)) + "\r\n");
+    }
   }
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "command/cluster/cluster_interface.h"
+#include "command/key_names.h"
 #include "command/services.h"
 #include "command/spec/key_extraction.h"
 #include "resp/reply_writer.h"
@@ -260,7 +261,8 @@ void TrackingTable::SendGathered() {
       }
       std::vector<std::string_view> keys;
       for (const auto& [key, changed_by] : changed) {
-        if (!mode.no_loop || changed_by != session->id) keys.push_back(key);
+        if ((!mode.no_loop || changed_by != session->id) && MaySeeKey(*session, {}, key))
+          keys.push_back(key);
       }
       if (!keys.empty()) SendMessage(*session, EncodedKeys(keys));
     }

@@ -30,7 +30,10 @@ class InfoWriter {
   // Who has asked; null if it is the server itself.
   const Session* client() const { return client_; }
   void Field(std::string_view name, std::string_view value) {
-    out_->append(name).append(":").append(value).append("\r\n");
+    const size_t begin = out_->size();
+    out_->append(name).append(":").append(value);
+    BlankControls(std::span(*out_).subspan(begin));
+    out_->append("\r\n");
   }
   void Field(std::string_view name, int64_t value) { Field(name, DecimalText(value).view()); }
   void Field(std::string_view name, uint64_t value) {

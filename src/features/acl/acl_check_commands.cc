@@ -98,7 +98,9 @@ void ReplyEntry(CommandContext& context, const AclLogEntry& entry) {
   reply.Bulk("context");
   reply.Bulk(kContexts[static_cast<size_t>(entry.context)]);
   reply.Bulk("object");
-  reply.Bulk(entry.object);
+  const bool is_hidden =
+      entry.reason == AclReason::kKey && !MaySeeKey(context.session, {}, entry.object);
+  reply.Bulk(is_hidden ? "(redacted)" : entry.object);
   reply.Bulk("username");
   reply.Bulk(entry.user);
   reply.Bulk("age-seconds");

@@ -1,8 +1,10 @@
 // SLOWLOG, and COMMANDLOG for the same and for large requests and replies.
 
 #include <algorithm>
+#include <span>
 
 #include "command/context.h"
+#include "command/key_names.h"
 #include "command/observers/process_totals.h"
 #include "command/told_version.h"
 #include "features/admin/admin_commands.h"
@@ -25,8 +27,9 @@ void ReplyEntry(CommandContext& context, const CommandLogEntry& entry) {
   reply.Integer(entry.id);
   reply.Integer(entry.unix_time_us / 1'000'000);
   reply.Integer(entry.amount);
-  reply.Array(entry.args.size());
-  for (const std::string& arg : entry.args) reply.Bulk(arg);
+  const size_t shown = MaySeeAllKeys(context.session) ? entry.args.size() : 1;
+  reply.Array(shown);
+  for (const std::string& arg : std::span(entry.args).first(shown)) reply.Bulk(arg);
   reply.Bulk(entry.client_address);
   reply.Bulk(entry.client_name);
   if (counts) reply.Integer(static_cast<int64_t>(entry.arg_count));

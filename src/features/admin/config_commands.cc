@@ -74,13 +74,25 @@ void ConfigSet(CommandContext& context, ArgCursor args) {
     if (config.IsSensitive(name)) context.RedactArg(context.argv.size() - args.remaining());
     pairs.push_back({name, args.Next()});
   }
+  // Users are the cluster's, and so is the password of the default one.
+  ClusterInterface* const cluster = context.services.cluster;
+  const bool shares_password = cluster != nullptr && SetsPassword(context.command, context.argv);
+  if (shares_password) {
+    const std::string_view refusal =
+        cluster->RefusalOfText(AclUsers::kDefaultName, ArgumentBytes(context.argv));
+    if (!refusal.empty()) return context.reply.Error(refusal);
+  }
   const std::string access = SettingText(context.services, "enable-protected-configs", "no");
   const Status status =
       config.Set(pairs, AllowedBySetting(context, access) ? ProtectedConfigs::kAllow
                                                           : ProtectedConfigs::kRefuse);
   if (!status.ok()) return context.reply.Error("ERR " + status.message());
   context.services.process->tracking->TrimTable();  // its limit may be another one now
-  if (context.services.cluster != nullptr) context.services.cluster->NoteSettings();
+  if (shares_password) {
+    cluster->Share(ClusterText::kUser, AclUsers::kDefaultName,
+                   context.services.process->access->users.default_user().Rules());
+  }
+  if (cluster != nullptr) cluster->NoteSettings();
   context.reply.Ok();
 }
 

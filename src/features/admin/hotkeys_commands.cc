@@ -14,6 +14,7 @@
 #include "base/text.h"
 #include "command/cluster/cluster_interface.h"
 #include "command/context.h"
+#include "command/key_names.h"
 #include "command/stats/hot_keys.h"
 #include "features/admin/admin_commands.h"
 
@@ -330,6 +331,7 @@ void HotkeysSection(InfoWriter& out, const Services& services) {
   out.Field("hotkeys_tracking_active", report->first->ActiveAt(now) ? 1 : 0);
   out.Field("hotkeys_sample_ratio", report->first->settings().sample_ratio);
   out.Field("hotkeys_collection_duration_ms", report->first->DurationMs(now));
+  if (out.client() != nullptr && !MaySeeAllKeys(*out.client())) return;
   WriteItems(out, "us", report->by_cpu);
   WriteItems(out, "bytes", report->by_net);
   WriteItems(out, "size", report->by_size);

@@ -7,6 +7,7 @@
 
 #include "base/hash.h"
 #include "base/text.h"
+#include "command/key_names.h"
 #include "command/run_again.h"
 #include "command/scan_args.h"
 #include "features/cluster/cluster_view_commands.h"
@@ -164,7 +165,9 @@ void ScanAvailable(CommandContext& context, ArgCursor args) {
   std::vector<std::string> keys;
   const int next = context.services.cluster->ListAvailable(
       context.session.db, cursor, static_cast<size_t>(options.count), &keys);
-  std::erase_if(keys, [&](const std::string& key) { return !options.Matches(key); });
+  std::erase_if(keys, [&](const std::string& key) {
+    return !options.Matches(key) || !MaySeeKey(context.session, context.session.db, key);
+  });
   context.reply.Array(2);
   context.reply.Bulk(std::to_string(next % kSlotCount));
   context.reply.Array(keys.size());

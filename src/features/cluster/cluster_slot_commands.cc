@@ -11,6 +11,7 @@
 #include "base/key_slot.h"
 #include "base/text.h"
 #include "command/cluster/available_keys.h"
+#include "command/key_names.h"
 #include "command/scan_args.h"
 #include "command/stats/slot_figures.h"
 #include "command/tier/readiness.h"
@@ -65,7 +66,8 @@ void GetKeysInSlot(CommandContext& context, ArgCursor args) {
   std::vector<std::string> keys;
   if (count_max > 0) {
     VisitSlot(context, static_cast<int>(slot), [&](const Entry& entry) {
-      keys.emplace_back(entry.key());
+      if (MaySeeKey(context.session, context.session.db, entry.key()))
+        keys.emplace_back(entry.key());
       return static_cast<int64_t>(keys.size()) < count_max;
     });
   }
@@ -298,19 +300,20 @@ void ClusterScan(CommandContext& context, ArgCursor args) {
   uint64_t position = cursor->position;
   int64_t seen = 0;
   do {
-    position =
-        ScanBothKinds(context.services.cluster, owner, context.session.db, partition, position,
-                      [&](const Entry& entry) {
-                        ++seen;
-                        const int slot = KeySlot(entry.key()).value();
-                        const bool is_wanted =
-                            slot >= cursor->slot && slot < end && options.Matches(entry.key()) &&
-                            !entry.ExpiredAt(context.now) &&
-                            (!options.type ||
-                             EqualsIgnoreCase(TypeNameOf(owner.ops(entry), entry), *options.type));
-                        if (is_wanted) keys.emplace_back(entry.key());
-                      },
-                      {.reads_values = false});
+    position = ScanBothKinds(
+        context.services.cluster, owner, context.session.db, partition, position,
+        [&](const Entry& entry) {
+          ++seen;
+          const int slot = KeySlot(entry.key()).value();
+          const bool is_wanted =
+              slot >= cursor->slot && slot < end && options.Matches(entry.key()) &&
+              !entry.ExpiredAt(context.now) &&
+              (!options.type ||
+               EqualsIgnoreCase(TypeNameOf(owner.ops(entry), entry), *options.type));
+          if (is_wanted && MaySeeKey(context.session, context.session.db, entry.key()))
+            keys.emplace_back(entry.key());
+        },
+        {.reads_values = false});
   } while (position != 0 && seen < options.count);
   context.TellsData();
   if (position != 0) return reply(NextCursor(seed, cursor->slot, position), keys);

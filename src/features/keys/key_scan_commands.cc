@@ -14,6 +14,7 @@
 #include "command/cluster/available_keys.h"
 #include "command/cluster/cluster_interface.h"
 #include "command/context.h"
+#include "command/key_names.h"
 #include "command/reply_room.h"
 #include "command/scan_args.h"
 #include "command/tier/readiness.h"
@@ -47,7 +48,8 @@ int64_t ScanStep(const CommandContext& context, const Keyspace& owner, Partition
     if (!options.Matches(entry.key())) return;
     if (entry.ExpiredAt(context.now)) {
       met->expired.emplace_back(entry.key());
-    } else if (HasType(owner, entry, options)) {
+    } else if (HasType(owner, entry, options) &&
+               MaySeeKey(context.session, context.session.db, entry.key())) {
       met->keys.emplace_back(entry.key());
     }
   };
@@ -242,11 +244,12 @@ void Keys(CommandContext& context, ArgCursor args) {
   const size_t mark = context.reply.ArrayLater();
   uint64_t count_max = 0;
   for (const Keyspace* keyspace : context.AllKeyspaces()) {
-    if (all) count_max += keyspace->KeyCount(context.session.db);
+    if (all && MaySeeAllKeys(context.session)) count_max += keyspace->KeyCount(context.session.db);
   }
   ReplyRoom room(&context.reply, count_max);
   const auto visit = [&](const Entry& entry) {
     if (entry.ExpiredAt(context.now) || !(all || GlobMatch(pattern, entry.key()))) return;
+    if (!MaySeeKey(context.session, context.session.db, entry.key())) return;
     context.reply.Bulk(entry.key());
     ++count;
     room.Wrote();
@@ -292,8 +295,7 @@ bool ReadAheadOfRandomkey(const Services& services, DbIndex db, Argv /*argv*/) {
   return waits;
 }
 
-void Randomkey(CommandContext& context, ArgCursor args) {
-  (void)args;
+std::optional<std::string> DrawKey(CommandContext& context) {
   const DbIndex db = context.session.db;
   // A shard in proportion to its keys, then a fair key of it.
   uint64_t total = 0;
@@ -301,11 +303,8 @@ void Randomkey(CommandContext& context, ArgCursor args) {
   Rng& rng = context.AllKeyspaces()[0]->rng();
   const size_t available = CountAvailable(context.services.cluster, db).keys;
   if (available > 0 && rng.Below(total + available) < available) {
-    if (const auto key = RandomAvailableKey(context.services.cluster, db, rng, context.now))
-      return context.reply.Bulk(*key);
+    if (auto key = RandomAvailableKey(context.services.cluster, db, rng, context.now)) return key;
   }
-  const KeyspaceTier* const tier = context.services.keyspace->tier();
-  const uint64_t errors_before = tier == nullptr ? 0 : tier->shared().damaged().read_errors();
   const Entry* entry = nullptr;
   if (total > 0) {
     uint64_t at = rng.Below(total);
@@ -317,10 +316,22 @@ void Randomkey(CommandContext& context, ArgCursor args) {
       at -= keyspace->KeyCount(db);
     }
   }
-  if (entry == nullptr && tier != nullptr && tier->shared().damaged().read_errors() > errors_before)
+  return entry == nullptr ? std::nullopt : std::optional<std::string>(entry->key());
+}
+
+void Randomkey(CommandContext& context, ArgCursor /*args*/) {
+  // For a user who may read only some keys.
+  constexpr int kDrawsMax = 100;
+  const KeyspaceTier* const tier = context.services.keyspace->tier();
+  const uint64_t errors_before = tier == nullptr ? 0 : tier->shared().damaged().read_errors();
+  for (int i = 0; i < kDrawsMax; ++i) {
+    const std::optional<std::string> key = DrawKey(context);
+    if (!key.has_value()) break;
+    if (MaySeeKey(context.session, context.session.db, *key)) return context.reply.Bulk(*key);
+  }
+  if (tier != nullptr && tier->shared().damaged().read_errors() > errors_before)
     return context.reply.Error(kUnreadableKeyError);
-  if (entry == nullptr) return context.reply.Null();
-  context.reply.Bulk(entry->key());
+  context.reply.Null();
 }
 
 constexpr CommandSpec kRandomkey = {

@@ -7,6 +7,7 @@
 #include "base/glob.h"
 #include "command/cluster/cluster_interface.h"
 #include "command/context.h"
+#include "command/key_names.h"
 #include "command/observers/process_totals.h"
 #include "command/pubsub.h"
 #include "command/replication.h"
@@ -103,7 +104,7 @@ void ListChannels(CommandContext& context, ArgCursor args, ChannelKind kind) {
   const size_t mark = context.reply.ArrayLater();
   size_t count = 0;
   for (const std::string_view name : AllChannels(context.services, kind)) {
-    if (!all && !GlobMatch(pattern, name)) continue;
+    if ((!all && !GlobMatch(pattern, name)) || !MaySeeEvent(context.session, name, {})) continue;
     context.reply.Bulk(name);
     ++count;
   }

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "command/acl/access.h"
+
 namespace torc {
 
 ClusterMember::ClusterMember(Parts parts)
@@ -79,6 +81,7 @@ Status ClusterMember::ApplySecrets() {
 Status ClusterMember::Start() {
   cluster::ShardInbox& first = groups_[0]->inbox();
   TORC_RETURN_IF_ERROR(ApplySecrets());
+  link_proof_.passes().SetUsers(parts_.loops[0]->shard().services().process->access->users);
   TORC_RETURN_IF_ERROR(consensus_->Recover(
       std::bind_front(&cluster::ShardInbox::LoadBase, &first),
       [&first](cluster::ToShard message) { first.Recover(std::move(message)); }));

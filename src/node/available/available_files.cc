@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/small_file.h"
 #include "base/text.h"
+#include "base/user_data.h"
 #include "cluster/topology/metadata_record.h"
 #include "node/available/former_log.h"
 #include "node/available/policy_change.h"
@@ -137,7 +138,7 @@ Status AvailableFiles::CheckPrefixes(const AvailableRules& rules) {
       return Status::InvalidArgument(Format(
           "this node has the available key '%s', which no cluster-available-prefix begins: set the "
           "prefixes as they were, delete such keys, and then take the prefix away",
-          key.c_str()));
+          ShownData(key).c_str()));
     }
   }
   return Status::Ok();

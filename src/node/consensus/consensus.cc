@@ -341,7 +341,7 @@ void Consensus::Publish(ClusterMap cluster_map) {
   for (const std::string& news : NewsOf(context_.cluster_map, cluster_map)) {
     Log(LogLevel::kNotice, "Cluster: %s", news.c_str());
   }
-  const PlacementTable* const placement = context_.node->placement();
+  const PlacementTable* const placement = context_.node->view().placement();
   for (const ProposalTracker& tracker : context_.trackers) {
     const bool is_here =
         placement != nullptr && placement->primary(tracker.partition()) == context_.node->id();

@@ -51,16 +51,11 @@ void Consensus::OnForeign(const NodeAddress& address) {
 
 void Consensus::PublishClusterId() {
   const uint64_t cluster_id = context_.node->bootstrap().cluster_id;
-  const auto tells_id = [this](const NodeView& view) {
-    const bool is_peer = view.id != context_.node->id() && view.status.has_value() &&
-                         view.state < MemberState::kDead;
-    return !is_peer || context_.bus->PeerClusterId(view.id).has_value();
-  };
   context_.bus->SetClusterId(cluster_id);
   context_.bus->SetVersionMin(FrameVersionOf(RecordedVersion(context_.node->topology())));
   context_.link_proof->SetCluster(
-      cluster_id,
-      context_.node->founded() && std::ranges::all_of(context_.node->Nodes(), tells_id));
+      cluster_id, !context_.node->founded() ||
+                      RecordedVersion(context_.node->topology()) >= kFeatureNodePasses.since);
 }
 
 }  // namespace torc::cluster

@@ -108,6 +108,8 @@ Status Consensus::Start(const std::function<void(const SharedChange&)>& follow) 
   identity_.cluster_id = recovered.bootstrap.cluster_id;
   context_.authenticator = context_.link_proof->NewAuthenticator();
   identity_.authenticator = context_.authenticator.get();
+  if (context_.authenticator == nullptr) identity_.proofs = &context_.link_proof->passes();
+  context_.link_proof->passes().SetMemberKey(MemberKeyOf(restorer_.topology()));
   const bool is_open = context_.authenticator == nullptr && context_.tls == nullptr;
   TORC_RETURN_IF_ERROR(
       CheckExposure(context_.bind, is_open ? BusProtection::kNone : BusProtection::kSecretOrTls));

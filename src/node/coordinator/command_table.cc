@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "command/acl/access.h"
 #include "node/coordinator/blocking_call.h"
 #include "node/coordinator/search_plans.h"
 #include "resp/errors.h"
@@ -68,7 +69,8 @@ CommandTable::Row CommandTable::Of(const Command& command, Argv argv) const {
     row.way = Way::kKeys;
   }
   if (command.Is(Fanout::kTrack) && !EqualsIgnoreCase(argv[2], "ON")) return {};
-  if (command.Is(Fanout::kSetConfig) && !SetsSharedConfig(argv)) return {};
+  if (command.Is(Fanout::kSetConfig) && !SetsSharedConfig(argv) && !SetsPassword(command, argv))
+    return {};
   const auto is_slots = [](std::string_view word) { return EqualsIgnoreCase(word, "SLOTS"); };
   if (command.Is(Fanout::kChangeHotKeys) && std::ranges::any_of(argv, is_slots)) return {};
   return row;

@@ -48,7 +48,7 @@ CoordinatedCommand::CoordinatedCommand(const CoordinatorParts* parts, uint64_t n
       due_(began_at_) {
   if (request_.is_too_large) GiveUp(kTxnTooLarge, true);
   needs_metadata_lock_ = std::ranges::any_of(request_.items, [&](const TxnRequest::Item& item) {
-    return NeedsMetadataLock(parts->link->state(), *item.command);
+    return NeedsMetadataLock(parts->link->state(), *item.command, ViewsOf(item.args));
   });
   if (needs_metadata_lock_ && user_ != nullptr) user_name_ = user_->name();
   if (request_.is_queue) {

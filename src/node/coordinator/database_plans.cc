@@ -9,6 +9,7 @@
 #include "base/cluster_version.h"
 #include "base/key_slot.h"
 #include "base/text.h"
+#include "command/key_names.h"
 #include "command/scan_args.h"
 #include "node/coordinator/plan.h"
 #include "resp/errors.h"
@@ -23,8 +24,13 @@ uint64_t NumberOf(const std::string& text) {
   return ParseUint64(text).value_or(0);
 }
 
-KeyList ListOf(const std::string& answer) {
-  return DecodeKeyList(answer).value_or(KeyList());
+// With the keys that the client may see.
+KeyList ListOf(Stage& stage, const std::string& answer) {
+  KeyList list = DecodeKeyList(answer).value_or(KeyList());
+  std::erase_if(list.keys, [&](const std::string& key) {
+    return !MaySeeKey(stage.client(), stage.call().db, key);
+  });
+  return list;
 }
 
 void AskForCounts(Stage& stage, size_t first, size_t end) {
@@ -59,7 +65,7 @@ void PlanDbsize(Stage& stage) {
 void ReplyAllKeys(Stage& stage) {
   Words keys;
   for (const std::string& answer : stage.answers()) {
-    std::ranges::move(ListOf(answer).keys, std::back_inserter(keys));
+    std::ranges::move(ListOf(stage, answer).keys, std::back_inserter(keys));
   }
   stage.ReplyBy([&](ReplyWriter& reply) { WriteKeys(reply, keys); });
 }
@@ -126,7 +132,7 @@ void PlanRandomKey(Stage& stage) {
   if (stage.number() == 0) return AskForCounts(stage, 0, stage.partition_count());
   if (stage.number() == 1) {
     std::ranges::transform(stage.answers(), std::back_inserter(counts), NumberOf);
-  } else if (const Words keys = ListOf(stage.answers()[0]).keys; !keys.empty()) {
+  } else if (const Words keys = ListOf(stage, stage.answers()[0]).keys; !keys.empty()) {
     const std::string& key = keys[stage.rng().Below(keys.size())];
     return stage.ReplyBy([&](ReplyWriter& reply) { reply.Bulk(key); });
   }
@@ -175,7 +181,7 @@ class ScanWalk final : public PlanState {
   void TakeKeys(Stage& stage) {
     KeyList list;
     for (const std::string& answer : stage.answers()) {
-      list = ListOf(answer);
+      list = ListOf(stage, answer);
       seen_ += list.seen;
       std::ranges::move(list.keys, std::back_inserter(keys_));
     }
@@ -239,7 +245,7 @@ class LongScan final : public PlanState {
     const size_t before = keys_.size();
     uint64_t seen = 0;
     for (const std::string& answer : stage.answers()) {
-      KeyList list = ListOf(answer);
+      KeyList list = ListOf(stage, answer);
       seen += list.seen;
       std::ranges::move(list.keys, std::back_inserter(keys_));
       position_ = list.next;

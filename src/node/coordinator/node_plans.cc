@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "command/acl/access.h"
 #include "command/index_control.h"
 #include "node/coordinator/plan.h"
 #include "node/listeners/remote_listeners.h"
@@ -46,7 +47,10 @@ std::set<std::string_view> UnionOf(const std::vector<std::string>& arrays) {
 
 void PlanChannels(Stage& stage) {
   if (!HasAllReplies(stage, Nodes::kAll)) return;
-  const std::set<std::string_view> channels = UnionOf(stage.answers());
+  std::set<std::string_view> channels = UnionOf(stage.answers());
+  std::erase_if(channels, [&](std::string_view channel) {
+    return !MaySeeEvent(stage.client(), TextOf(channel), {});
+  });
   stage.ReplyBy([&](ReplyWriter& reply) {
     reply.Array(channels.size());
     for (const std::string_view channel : channels) reply.Raw(channel);
@@ -156,19 +160,14 @@ void KeepSettingsOfKeys(Stage& stage) {
   }
 }
 
-void PlanConfigSet(Stage& stage) {
-  const Words& args = stage.call().args;
-  if (stage.number() == 0) return stage.OnNodes(Nodes::kThis, Step::Op::kNodeCommand, args);
-  if (stage.PassesOnError()) return;
-  if (stage.number() > 1) {
-    KeepSettingsOfKeys(stage);
-    return stage.Reply(std::move(stage.answers()[0]));
+void WriteWithoutArguments(std::string_view entry, ReplyWriter& reply) {
+  constexpr size_t kWordsField = 3;
+  const std::vector<std::string_view> fields = ElementsOf(entry);
+  reply.Array(fields.size());
+  for (size_t i = 0; i < fields.size(); ++i) {
+    if (i == kWordsField) reply.Array(1);
+    reply.Raw(i == kWordsField ? ElementsOf(fields[i]).front() : fields[i]);
   }
-  Words shared = {args[0], args[1]};
-  for (size_t i = 2; i + 1 < args.size(); i += 2) {
-    if (IsSharedConfig(args[i])) shared.insert(shared.end(), {args[i], args[i + 1]});
-  }
-  stage.OnNodes(Nodes::kAll, Step::Op::kNodeCommand, std::move(shared));
 }
 
 // The newest entries of all nodes.
@@ -193,7 +192,8 @@ void PlanSlowlog(Stage& stage) {
   while (wanted >= 0 && std::ssize(by_time) > wanted) by_time.erase(std::prev(by_time.end()));
   stage.ReplyBy([&](ReplyWriter& reply) {
     reply.Array(by_time.size());
-    for (const auto& [time, entry] : by_time) reply.Raw(entry);
+    for (const auto& [time, entry] : by_time)
+      MaySeeAllKeys(stage.client()) ? reply.Raw(entry) : WriteWithoutArguments(entry, reply);
   });
 }
 
@@ -243,6 +243,8 @@ Words DigestedCallOf(const Call& call) {
   switch (call.command->spec.fanout) {
     case Fanout::kSetUser:
       return {"ACL", "GETUSER", call.args[2]};
+    case Fanout::kSetConfig:
+      return {"ACL", "GETUSER", "default"};
     case Fanout::kDeleteUsers:
       return {"ACL", "GETUSER", call.args.back()};
     case Fanout::kLoadLibrary:
@@ -281,6 +283,23 @@ void AwaitSharedText(Stage& stage, std::string reply) {
   stage.GoOnWith(CompareDigests);
 }
 
+void PlanConfigSet(Stage& stage) {
+  const Words& args = stage.call().args;
+  if (stage.number() == 0) return stage.OnNodes(Nodes::kThis, Step::Op::kNodeCommand, args);
+  if (stage.PassesOnError()) return;
+  if (stage.number() > 1 || !SetsSharedConfig(stage.argv())) {
+    KeepSettingsOfKeys(stage);
+    if (SetsPassword(stage.command(), stage.argv()))
+      return AwaitSharedText(stage, std::move(stage.answers()[0]));
+    return stage.Reply(std::move(stage.answers()[0]));
+  }
+  Words shared = {args[0], args[1]};
+  for (size_t i = 2; i + 1 < args.size(); i += 2) {
+    if (IsSharedConfig(args[i])) shared.insert(shared.end(), {args[i], args[i + 1]});
+  }
+  stage.OnNodes(Nodes::kAll, Step::Op::kNodeCommand, std::move(shared));
+}
+
 void PlanSharedText(Stage& stage) {
   if (stage.HasAsked(Nodes::kThis) && !stage.PassesOnError())
     AwaitSharedText(stage, std::move(stage.answers()[0]));
@@ -317,9 +336,10 @@ bool ChangesSharedText(const Command& command) {
          (command.spec.group == torc::Group::kSearch && command.Has(kWrite));
 }
 
-bool NeedsMetadataLock(const ShardState& state, const Command& command) {
+bool NeedsMetadataLock(const ShardState& state, const Command& command, Argv argv) {
   if (command.reach != Reach::kProcess) return false;
   return ChangesSharedText(command) || command.Has(kReloadsMetadata) ||
+         SetsPassword(command, argv) ||
          (command.Flushes() && !state.services().process->indexes->empty());
 }
 

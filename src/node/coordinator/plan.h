@@ -206,7 +206,7 @@ inline bool ListensToNodes(const Command& command) {
 // Of users, libraries or indexes. Inside MULTI it runs after the commit, since it must not run twice.
 bool ChangesSharedText(const Command& command);
 // Whether the command runs under the cluster's lock on those (node/admin/metadata_lock.h).
-bool NeedsMetadataLock(const ShardState& state, const Command& command);
+bool NeedsMetadataLock(const ShardState& state, const Command& command, Argv argv);
 // For such a command that has run: waits until the other nodes have its change.
 void PlanAwaitSharedText(Stage& stage);
 // Whether a CONFIG SET changes a setting that all nodes are to share.

@@ -130,14 +130,18 @@ std::optional<Route> TxnCoordinator::RouteAcrossSlots(const Session& client, con
 }
 
 std::optional<Route> TxnCoordinator::AwaitMetadataLock(const Session& client,
-                                                       const Command& command) const {
+                                                       const Command& command, Argv argv) const {
   const Transaction* const queue = client.transaction.get();
   // Those of indexes are coordinated, and take the lock themselves.
   bool needs_lock = queue == nullptr && command.spec.group != torc::Group::kSearch &&
-                    NeedsMetadataLock(*state_, command);
+                    NeedsMetadataLock(*state_, command, argv);
   if (queue != nullptr && command.Has(kRunsQueue) && !queue->aborted) {
-    for (size_t i = 0; i < queue->size() && !needs_lock; ++i)
-      needs_lock = NeedsMetadataLock(*state_, queue->command(i));
+    std::vector<std::string_view> args;
+    for (size_t i = 0; i < queue->size() && !needs_lock; ++i) {
+      const Command& queued = queue->command(i);
+      needs_lock = queued.reach == Reach::kProcess &&
+                   NeedsMetadataLock(*state_, queued, queue->Args(i, &args));
+    }
   }
   if (!needs_lock || client.visiting || !state_->map().founded) return std::nullopt;
   const MonoUs now = parts_.link->now();

@@ -30,7 +30,8 @@ class TxnCoordinator {
   bool RunsAtLeader(const Command& command, Argv argv) const;
   // For a call that is not coordinated: nothing if it has the lock on users, libraries and indexes, or
   // needs none.
-  std::optional<Route> AwaitMetadataLock(const Session& client, const Command& command) const;
+  std::optional<Route> AwaitMetadataLock(const Session& client, const Command& command,
+                                         Argv argv) const;
   // For a route of kCoordinated. The client's further commands wait until it has the reply.
   void Begin(Session& client, const Command& command, Argv argv);
   void Forget(Session& client);

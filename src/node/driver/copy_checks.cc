@@ -147,7 +147,7 @@ bool CopyChecks::GoOnCounting(uint64_t number, Counting* counting, MonoUs now) {
     }
     count->copies = static_cast<int>(least);
   }
-  const PlacementTable* const placement = parts_.node->placement();
+  const PlacementTable* const placement = parts_.node->view().placement();
   if (now < counting->ask_at || placement == nullptr) return false;
   if (count->is_over) return true;
   counting->ask_at = now + kAskAgainUs;

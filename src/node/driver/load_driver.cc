@@ -159,7 +159,7 @@ void LoadDriver::Balance(const Survey& survey, GossipNow now) {
   view_.balance = is_off ? "off" : waits ? "waiting" : "on";
   off_looks_ = is_off ? std::min(off_looks_ + 1, kOffLooksMin) : 0;
   const Replica* const replica = node.groups().Find(kTopologyGroup);
-  if (replica == nullptr || !replica->Established() || node.placement() == nullptr) return;
+  if (replica == nullptr || !replica->Established() || node.view().placement() == nullptr) return;
   // An earlier release would not become ready beside a placement that it would not have planned.
   if (off_looks_ == kOffLooksMin && IsBalancedByLoad(node.topology())) {
     Log(LogLevel::kNotice,
@@ -257,7 +257,8 @@ void LoadDriver::PlanRound(GossipNow now) {
       .cpu_min = CpuMinOf(*context_),
       .is_settled =
           std::ranges::none_of(details_, [](const auto& item) { return item.second.is_moving; })};
-  const auto round = balancer_.Look(*node.placement(), *std::move(sample), conditions, now.mono);
+  const auto round =
+      balancer_.Look(*node.view().placement(), *std::move(sample), conditions, now.mono);
   if (!round.has_value()) return;
   Log(LogLevel::kNotice, "Cluster: balancing by load: %s", RoundText(node, *round).c_str());
   view_.leads_moved += round->lead_count;

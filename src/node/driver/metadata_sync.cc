@@ -1,9 +1,12 @@
 #include "node/driver/metadata_sync.h"
 
 #include <algorithm>
+#include <format>
 #include <memory>
 
+#include "base/cluster_version.h"
 #include "base/log.h"
+#include "cluster/topology/version_record.h"
 
 namespace torc::cluster {
 namespace {
@@ -26,6 +29,11 @@ std::vector<std::string_view> UserNotesIn(const TopologyState& topology) {
 }
 
 }  // namespace
+
+std::string_view MemberKeyOf(const TopologyState& topology) {
+  const auto found = topology.policies().find(std::string(kMemberKeyName));
+  return found == topology.policies().end() ? std::string_view() : found->second;
+}
 
 // The end of the topology's log counts only once it is committed again, but a client may have been told
 // that a user or a function there is kept.
@@ -53,6 +61,8 @@ bool MetadataSync::Look(MonoUs now) {
     for (const auto& [name, text] : context_->node->topology().policies())
       bytes += name.size() + text.size();
     context_->shared_state->text_bytes = bytes;
+    if (const std::string_view key = MemberKeyOf(context_->node->topology()); !key.empty())
+      context_->link_proof->passes().SetMemberKey(key);
   }
   ClusterMetadata::Output output;
   const uint64_t ticket = lock_.TicketIn(context_->node->topology(), context_->node->id());
@@ -117,9 +127,24 @@ void MetadataSync::PublishUserNote(MonoUs now) {
   node.Request(note, context_->Now());
 }
 
+void MetadataSync::ProposeMemberKey(MonoUs now) {
+  Node& node = *context_->node;
+  const TopologyState& topology = node.topology();
+  if (context_->authenticator != nullptr || now < key_at_ || topology.Find(node.id()) == nullptr ||
+      RecordedVersion(topology) < kFeatureNodePasses.since || !MemberKeyOf(topology).empty())
+    return;
+  key_at_ = now + kRepeatNoteUs;
+  node.Request({.kind = TopologyCommand::Kind::kSetPolicy,
+                .name = std::string(kMemberKeyName),
+                .bytes = std::format("{:016x}{:016x}", context_->entropy->Seed(),
+                                     context_->entropy->Seed())},
+               context_->Now());
+}
+
 void MetadataSync::LookAtUserEdits(MonoUs now) {
   if (context_->users == nullptr) return;
   PublishUserNote(now);
+  ProposeMemberKey(now);
   if (has_shared_edits_) return;
   if (current_looks_ < kCurrentLooks) {
     current_looks_ = HasCurrentTopology() ? current_looks_ + 1 : 0;

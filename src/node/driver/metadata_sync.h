@@ -12,6 +12,9 @@
 
 namespace torc::cluster {
 
+// See NodePasses. Empty if there is none yet.
+std::string_view MemberKeyOf(const TopologyState& topology);
+
 class MetadataSync {
  public:
   explicit MetadataSync(DriverContext* context) : context_(context) {}
@@ -41,6 +44,7 @@ class MetadataSync {
   // Whether most members are connected, and nobody is known to have a newer topology.
   bool HasCurrentTopology() const;
   void PublishUserNote(MonoUs now);
+  void ProposeMemberKey(MonoUs now);
 
   DriverContext* context_;
   ClusterMetadata records_;
@@ -51,6 +55,7 @@ class MetadataSync {
   int current_looks_ = 0;   // consecutive looks that found the topology current
   bool has_shared_edits_ = false;
   MonoUs note_at_{INT64_MIN};  // when the note may be proposed again
+  MonoUs key_at_{INT64_MIN};   // likewise the members' key
 };
 
 }  // namespace torc::cluster

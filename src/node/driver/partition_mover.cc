@@ -34,8 +34,8 @@ bool VotesOn(const Replica& replica, NodeId node) {
 
 ClusterMoveView::Counts SourcesOf(Node& node, const ClusterMap& cluster_map) {
   ClusterMoveView::Counts sources;
-  for (size_t i = 0; i < cluster_map.primaries.size() && node.placement() != nullptr; ++i) {
-    const auto owners = node.placement()->owners(PartitionId(static_cast<uint16_t>(i)));
+  for (size_t i = 0; i < cluster_map.primaries.size() && node.view().placement() != nullptr; ++i) {
+    const auto owners = node.view().placement()->owners(PartitionId(static_cast<uint16_t>(i)));
     const uint16_t primary = cluster_map.primaries[i];
     if (primary == ClusterMap::kNobody || std::ranges::count(owners, node.id()) == 0) continue;
     const Replica* const replica = node.groups().Find(GroupId(static_cast<uint32_t>(i)));
@@ -143,10 +143,11 @@ void PartitionMover::PublishProgress(MonoUs now) {
   context_->node->LimitLearners(LearnersFor(rate, *context_));
   ClusterMoveView view = progress_.view();
   if (moving > 0) view.bytes_per_s_max = rate;
-  if (moving > 0 && context_->node->placement() != nullptr) {
+  if (moving > 0 && context_->node->view().placement() != nullptr) {
     for (const auto& [group, replica] : context_->node->groups().replicas()) {
       if (group == kTopologyGroup || replica->role() != Role::kPrimary) continue;
-      for (const NodeId owner : context_->node->placement()->owners(PartitionOfGroup(group))) {
+      for (const NodeId owner :
+           context_->node->view().placement()->owners(PartitionOfGroup(group))) {
         if (!VotesOn(*replica, owner)) ++view.targets[NameOf(owner)];
       }
     }

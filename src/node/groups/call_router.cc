@@ -234,7 +234,7 @@ Route CallRouter::JudgeNotLed(Session& session, const Command& command, Argv arg
 
 Route CallRouter::JudgeWithoutSlot(Session& session, const Command& command, Argv argv,
                                    std::optional<int64_t> came_us) {
-  if (const auto route = calls_->coordinator().AwaitMetadataLock(session, command)) {
+  if (const auto route = calls_->coordinator().AwaitMetadataLock(session, command, argv)) {
     if (came_us && route->kind == Route::Kind::kParked) session.cluster->waits_since_us = came_us;
     return *route;
   }

@@ -54,7 +54,8 @@ std::optional<Route> CallRouter::JudgeLocks(const Session& session, const Comman
                                             Argv argv) {
   // A call without a slot has asked for that lock before anything else.
   if (session.slot != kNoSlot) {
-    if (const auto route = calls_->coordinator().AwaitMetadataLock(session, command)) return route;
+    if (const auto route = calls_->coordinator().AwaitMetadataLock(session, command, argv))
+      return route;
   }
   bool has_locks = false;
   state_->ForEachHeld([&](const ShardState& shard) { has_locks |= !shard.locks.empty(); });

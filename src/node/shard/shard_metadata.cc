@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "cluster/topology/metadata_record.h"
+#include "command/acl/access.h"
 #include "command/index_control.h"
 
 namespace torc::cluster {
@@ -71,6 +72,8 @@ std::string_view ShardMetadata::RefusalOfText(std::string_view name, size_t byte
 
 void ShardMetadata::Share(ClusterText kind, std::string_view name,
                           std::optional<std::string> text) {
+  if (kind == ClusterText::kUser)
+    state_->parts.link_proof->passes().SetUsers(state_->services().process->access->users);
   // On a node that is not in a cluster yet, changes stay local.
   if (follows_text_ || !state_->map().founded) return;
   ToConsensus message{.kind = ToConsensus::Kind::kText,

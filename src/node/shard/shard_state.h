@@ -48,7 +48,7 @@ struct ShardGroupsParts {
   Clock* clock = nullptr;
   ShardPort* port = nullptr;
   SharedNodeState* shared_state = nullptr;
-  const LinkProof* link_proof = nullptr;
+  LinkProof* link_proof = nullptr;
   AvailableNode* available = nullptr;
   std::function<MonoUs()> now = {};      // the clock of the leases
   std::function<int64_t()> cpu_us = {};  // the thread's CPU time; null: as the kernel has it

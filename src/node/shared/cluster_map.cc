@@ -66,7 +66,7 @@ void DrawPartition(const Node& node, const Places& places, PartitionId partition
   std::vector<uint16_t>& replicas = cluster_map->replicas[partition.value()];
   replicas.clear();
   std::vector<NodeId> owners = node.view().ReadersOf(partition);
-  std::ranges::copy(node.placement()->owners(partition), std::back_inserter(owners));
+  std::ranges::copy(node.view().placement()->owners(partition), std::back_inserter(owners));
   for (const NodeId owner : owners) {
     const uint16_t place = place_of(owner);
     if (place != ClusterMap::kNobody && place != leader) replicas.push_back(place);
@@ -149,7 +149,7 @@ ClusterMap BuildClusterMap(const Node& node) {
          .distance_us = node.gossip().members().DistanceUs(view.id)});
     if (view.id == node.id()) cluster_map.own_zone = view.zone;
   }
-  const PlacementTable* const placement = node.placement();
+  const PlacementTable* const placement = node.view().placement();
   if (placement == nullptr) return cluster_map;
   cluster_map.partition_count = placement->partition_count();
   cluster_map.copies = placement->copies();

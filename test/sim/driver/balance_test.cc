@@ -172,7 +172,8 @@ TEST_CASE_FIXTURE(Quiet, "of two safe drains at once that leave too few nodes, o
           .answer = [&](const Replies& replies) { accepted += replies.at(0).IsError() ? 0 : 1; }});
   }
   it.world.after_turn = [&](size_t machine) {
-    if (NodeAt(it.world, machine)->placement()->copies() < 3) it.world.Violate("a copy is dropped");
+    if (NodeAt(it.world, machine)->view().placement()->copies() < 3)
+      it.world.Violate("a copy is dropped");
   };
   it.world.RunFor(15'000'000);
   CHECK(accepted == 2);

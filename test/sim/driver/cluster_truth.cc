@@ -33,7 +33,7 @@ std::string UnsettledGroup(const DriverWorld& world, GroupId group, const Nodes&
   const std::vector<WantedOwner> wanted =
       group == kTopologyGroup
           ? WantedTopologyVoters(topology, membership)
-          : WantedOwners(*members[0]->placement(), PartitionOfGroup(group), topology);
+          : WantedOwners(*members[0]->view().placement(), PartitionOfGroup(group), topology);
   std::vector<WantedOwner> with_readers = wanted;
   if (group != kTopologyGroup) {
     for (const NodeId id : members[0]->view().ReadersOf(PartitionOfGroup(group)))
@@ -90,7 +90,7 @@ std::string Describe(const Replica& replica) {
 
 std::string DescribeUnsettled(const DriverWorld& world) {
   const Nodes nodes = RunningNodes(world);
-  if (nodes.empty() || nodes[0]->placement() == nullptr) return "";
+  if (nodes.empty() || nodes[0]->view().placement() == nullptr) return "";
   std::string text;
   for (uint16_t partition = 0; partition < world.options.partitions; ++partition) {
     const std::string what = UnsettledGroup(world, GroupId(partition), nodes);
