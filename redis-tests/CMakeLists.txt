@@ -100,6 +100,15 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
       --groups ${torc_differential_containers},string,bitmap,geo,stream,transaction,blocking)
     set_tests_properties(redis_differential_tier_${spill} PROPERTIES TIMEOUT 300)
   endforeach()
+  add_test(NAME redis_defaults COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/persistence/defaults_test.py
+    --server $<TARGET_FILE:torc-server>)
+  foreach(file torc cluster cache webapp)
+    add_test(NAME redis_differential_${file}_conf COMMAND python3
+      ${CMAKE_CURRENT_SOURCE_DIR}/differential/shipped_differential.py --server $<TARGET_FILE:torc-server> --file ${file}.conf
+      --differential $<TARGET_FILE:differential> --peer ${TORC_REDIS_SERVER} --commands 6000 --epoch 3000
+      --groups ${torc_differential_groups},set,hash)
+    set_tests_properties(redis_differential_${file}_conf redis_defaults PROPERTIES TIMEOUT 300)
+  endforeach()
   add_test(NAME redis_tier COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/persistence/tier_test.py --server $<TARGET_FILE:torc-server>)
   add_test(NAME redis_durability_kill_tier COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/durability/durability.py --server $<TARGET_FILE:torc-server> --rounds 20 --threads 1,1,2 --tier)

@@ -1,13 +1,11 @@
 #!/usr/bin/env python3
 """Balancing by load, with real processes. It prints the CPU time that the kernel has counted for each.
 
-balance_test.py --server PATH [--steady SECONDS] [--former PATH] [unittest's arguments]
+balance_test.py --server PATH [--steady SECONDS] [unittest's arguments]
 
---steady: for how long nothing may move under a steady load (30). --former: a server that does not balance, by default
-that of TORC_FORMER_SERVER.
+--steady: for how long nothing may move under a steady load (30).
 """
 import os
-import signal
 import sys
 import time
 import unittest
@@ -18,7 +16,6 @@ from paced_load import PacedLoad, leader_ports, slot_of
 from server_under_test import take_flags
 
 STEADY_S = 30
-FORMER = None
 KEYS = [f"key:{i}" for i in range(2000)]
 
 
@@ -87,27 +84,6 @@ class Leads(Balanced):
         self.assertEqual(load.stop(), [])
         self.assertRegex(self.cluster.logs(), r"balancing by load: moving \d+ leads and 0 copies, because node .* has its CPU")
 
-    def test_a_node_of_an_earlier_release_turns_it_off_and_becomes_ready(self):
-        if FORMER is None:
-            self.skipTest("no --former")
-        self.cluster.start_anew_open_to_former()
-        first, last = self.nodes[0], self.nodes[-1]
-        even = self.leaders().count(first.port)
-        load = self.start_load(first)
-        self.until(lambda: self.leaders().count(first.port) < 0.9 * even, 60, self.cluster.logs)
-        self.assertEqual(load.stop(), [])
-        last.kill(signal.SIGTERM)
-        last.binary = FORMER
-        last.start()
-        self.cluster.wait_ok()
-        if "cluster_balance" in last.figures():
-            self.skipTest("the former release balances too")
-        self.until(lambda: abs(self.leaders().count(first.port) - even) < 0.07 * even, 60, self.cluster.logs)
-        self.until(lambda: last.figures().get("cluster_ready", "1") == "1", 60, self.cluster.logs)
-        self.cluster.wait_placed()
-        self.assertEqual(first.figures()["cluster_balance"], "off")
-        self.assertEqual(first.figures()["cluster_nodes_wanted"], "3")
-
 
 class Memory(Balanced):
     lines = ("cluster-partitions 48", "cluster-copies 1", "maxmemory 64mb")
@@ -127,5 +103,4 @@ class Memory(Balanced):
 if __name__ == "__main__":
     cluster_test.SERVER = os.path.abspath((take_flags(sys.argv, "--server") or [cluster_test.SERVER])[0])
     STEADY_S = int((take_flags(sys.argv, "--steady") or [STEADY_S])[0])
-    FORMER = (take_flags(sys.argv, "--former") or [os.environ.get("TORC_FORMER_SERVER")])[0]
     unittest.main(verbosity=2)

@@ -14,11 +14,10 @@ import sys
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
-from cluster_under_test import Client, Cluster  # noqa: E402
+from cluster_under_test import Cluster  # noqa: E402
 from load import Load  # noqa: E402
 from replicas import await_that  # noqa: E402
 from shop_load import PREFIX, ShopLoad  # noqa: E402
-from standalone_cluster import StandaloneCluster  # noqa: E402
 
 
 def wait_settled(cluster, timeout_s=120):
@@ -82,28 +81,6 @@ def check_that_former_is_refused(cluster, server, former):
     cluster.wait_placed()
 
 
-def check_that_transactions_wait_for_all_nodes(server, former):
-    """A node of a release without standalone-port is in the cluster."""
-    cluster = StandaloneCluster(server)
-    last = cluster.nodes[2]
-    last.binary, usual = former, last.options
-    last.options = usual[:usual.index("--standalone-port")]
-    try:
-        cluster.start_placed()
-        if last.call("CONFIG", "GET", "standalone-port"):
-            return print("not tried: the former release has standalone-port")
-        link = Client(cluster.nodes[0].standalone_port)
-        link.send(("MSET", "a", 1, "b", 2))
-        assert "once all nodes run a release that has it" in str(link.read_item())
-        last.kill(signal.SIGTERM)
-        last.binary, last.options = server, usual
-        last.start()
-        await_that(lambda: link.send(("MSET", "a", 1, "b", 2)) or link.read_item() == "OK", cluster.logs)
-        link.close()
-    finally:
-        cluster.stop()
-
-
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--server", required=True)
@@ -113,7 +90,6 @@ def main():
     parser.add_argument("--available", action="store_true", help="with available keys")
     options = parser.parse_args()
     server, former = os.path.abspath(options.server), os.path.abspath(options.former)
-    check_that_transactions_wait_for_all_nodes(server, former)
     cluster = Cluster(former, 3, ["cluster-partitions 64", f"cluster-copies {options.copies}",
                                   *([f"cluster-available-prefix {PREFIX}"] if options.available else [])])
     load = (ShopLoad if options.available else Load)([node.port for node in cluster.nodes])

@@ -16,7 +16,7 @@ if django.VERSION >= (4, 0):
     BACKENDS["own"] = "django.core.cache.backends.redis.RedisCache"
 settings.configure(
     CACHES={name: {"BACKEND": backend, "LOCATION": f"redis://127.0.0.1:{PORT}/{db}", "KEY_PREFIX": "site"}
-            for db, (name, backend) in enumerate(BACKENDS.items())},
+            for db, (name, backend) in enumerate(BACKENDS.items(), int(os.environ.get("TORC_TEST_DB", 0)))},
     SESSION_ENGINE="django.contrib.sessions.backends.cache", SECRET_KEY="a secret", USE_TZ=True,
     ROOT_URLCONF=__name__, ALLOWED_HOSTS=["testserver"],
     MIDDLEWARE=["django.contrib.sessions.middleware.SessionMiddleware"])
@@ -50,6 +50,12 @@ class Tasks(unittest.TestCase):
     def setUp(self):
         for name in BACKENDS:
             caches[name].clear()
+
+    def test_a_value_that_follows_a_miss_and_a_delete_keeps_its_time(self):
+        self.assertIsNone(cache.get("k"))
+        cache.delete("k")
+        cache.set("k", 1, timeout=100)
+        self.assertGreater(cache.ttl("k"), 90)
 
     def test_values_of_all_kinds_and_their_times(self):
         for name in BACKENDS:

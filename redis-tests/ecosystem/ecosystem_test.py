@@ -4,6 +4,7 @@
 Run against any server:   ecosystem_test.py [--server PATH] [--server-arg ARG]… [--quick] [--modules FOLDER] [TEST]…
 With --cluster the server is three nodes of Torc, whose standalone ports are behind HAProxy; with --kills one of them is killed
 and returns again and again.
+With --file NAME it starts from that file of conf/. TORC_TEST_DB is the database of the frameworks' caches.
 
 The libraries come unmodified from Debian (utils/lib/packages.sh names the packages) and, for Node.js, from npm:
 `npm ci` puts the versions that package-lock.json pins into FOLDER (default build/ecosystem), once. --quick leaves out
@@ -11,6 +12,7 @@ what takes long or needs npm or a compiler. What is not installed is said and sk
 command which the server does not have, and the end of the output lists those.
 """
 import contextlib
+import functools
 import os
 import re
 import subprocess
@@ -23,11 +25,12 @@ sys.path.insert(0, os.path.join(HERE, "..", "support"))
 from cluster_under_test import Client  # noqa: E402
 from libraries import LibraryTest, modules, need_modules, use_modules  # noqa: E402
 from server_under_test import Server, take_flags  # noqa: E402
+from shipped import shipped  # noqa: E402
 from standalone_cluster import BalancedCluster, StruckCluster  # noqa: E402
 
 SERVER = "redis-server"
 SERVER_ARGS = []
-CLUSTER = None  # its class
+CLUSTER = None  # what starts it
 EXAMPLES = os.path.join(HERE, "..", "..", "conf", "start")  # what conf/manual/START.md shows
 TIMEOUT_S = 180
 LACKING = set()  # what skipped tasks said they need
@@ -208,6 +211,8 @@ def main():
         if flag in argv:
             argv.remove(flag)
             CLUSTER = kind
+    for file in take_flags(argv, "--file"):
+        CLUSTER = functools.partial(shipped, file=file)
     for server in take_flags(argv, "--server"):
         SERVER = os.path.abspath(server) if os.sep in server else server
     SERVER_ARGS.extend(take_flags(argv, "--server-arg"))

@@ -19,6 +19,7 @@ set_error_handler(function (int $level, string $text) {
 });
 const HOST = '127.0.0.1';
 define('PORT', (int) getenv('TORC_TEST_PORT'));
+define('DB', (int) getenv('TORC_TEST_DB'));
 
 function expect($found, $wanted): void {
     if ($found !== $wanted) {
@@ -26,7 +27,7 @@ function expect($found, $wanted): void {
     }
 }
 
-function extension(int $database = 0): Redis {
+function extension(int $database = DB): Redis {
     $redis = new Redis();
     $redis->connect(HOST, PORT, 5);
     $redis->select($database);
@@ -35,7 +36,7 @@ function extension(int $database = 0): Redis {
 
 function predis(): Predis\Client {
     require_once 'Predis/autoload.php';
-    return new Predis\Client(['host' => HOST, 'port' => PORT]);
+    return new Predis\Client(['host' => HOST, 'port' => PORT, 'database' => DB]);
 }
 
 function check(string $name, callable $body): void {
@@ -176,6 +177,7 @@ function symfony(): void {
     }
     check('tags invalidate what carries them', function () {
         // With tags, Symfony wants a policy that evicts nothing or only what has a time to live.
+        if (str_contains(extension()->info('memory')['maxmemory_policy'], 'allkeys')) return;
         $cache = new RedisTagAwareAdapter(extension(), 'tagged');
         foreach (range(1, 20) as $i) {
             $cache->get("post$i", function (ItemInterface $item) use ($i) {
@@ -208,7 +210,7 @@ function laravel(): void {
     }
     require_once 'Predis/autoload.php';
     foreach (['phpredis', 'predis'] as $client) {
-        $server = ['host' => HOST, 'port' => PORT, 'database' => 0];
+        $server = ['host' => HOST, 'port' => PORT, 'database' => DB];
         $manager = fn() => new RedisManager(new Container(), $client, ['default' => $server]);
         check("Laravel's cache over $client", function () use ($manager) {
             $store = new RedisStore($manager(), 'app:');
@@ -228,6 +230,14 @@ function laravel(): void {
             $cache->tags('authors')->flush();
             expect($cache->tags(['people', 'authors'])->get('ann'), null);
             expect($cache->forget('k'), true);
+        });
+        check("Laravel's rate limiter over $client", function () use ($manager) {
+            $limiter = new Illuminate\Cache\RateLimiter(new Repository(new RedisStore($manager(), 'app:')));
+            expect($limiter->tooManyAttempts('login', 3), false);
+            $limiter->clear('login');
+            foreach (range(1, 3) as $i) expect($limiter->hit('login', 60), $i);
+            expect($limiter->tooManyAttempts('login', 3), true);
+            expect(min(extension()->ttl('app::login'), extension()->ttl('app::login:timer')) > 50, true);
         });
         check("Laravel's locks and limits over $client", function () use ($manager) {
             $store = new RedisStore($manager(), 'app:');

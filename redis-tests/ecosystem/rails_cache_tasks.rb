@@ -6,10 +6,11 @@ require "connection_pool"
 require "securerandom"
 
 Redis.silence_deprecations = true
+DB = Integer(ENV.fetch("TORC_TEST_DB", 0))
 
 # Without an error_handler Rails turns a failed connection into a miss.
 def store(**options)
-  ActiveSupport::Cache.lookup_store(:redis_cache_store, url: "redis://127.0.0.1:#{Integer(ENV.fetch("TORC_TEST_PORT"))}/0",
+  ActiveSupport::Cache.lookup_store(:redis_cache_store, url: "redis://127.0.0.1:#{Integer(ENV.fetch("TORC_TEST_PORT"))}/#{DB}",
                                     pool_size: 4, error_handler: ->(exception:, **) { raise exception }, **options)
 end
 
@@ -59,6 +60,17 @@ check "a namespace is cleared by itself, and then everything" do |cache|
   expect cache.read_multi(*PRODUCTS.keys), PRODUCTS
   cache.clear
   expect cache.read_multi(*PRODUCTS.keys), {}
+end
+
+check "a value that follows a miss and a delete keeps its time" do |cache|
+  expect cache.read("page"), nil
+  cache.delete("page")
+  cache.write("page", 1, expires_in: 100)
+  expect cache.redis.with { |redis| redis.ttl("page") } > 90, true
+end
+
+check "a flag that nobody sets is missing for every reader" do |cache|
+  expect Array.new(4) { Thread.new { Array.new(20) { cache.read("banned") } } }.flat_map(&:value).uniq, [nil]
 end
 
 check "threads count in one counter" do |cache|

@@ -1,11 +1,10 @@
 #!/usr/bin/env python3
-"""memcached-port in a cluster: client libraries through a failover, a backup, an upgrade from TORC_FORMER_SERVER.
+"""memcached-port in a cluster: client libraries through a failover, and a backup.
 
 cluster_test.py --server PATH [unittest's arguments]
 """
 import os
 import shutil
-import signal
 import subprocess
 import sys
 import unittest
@@ -73,21 +72,6 @@ class InCluster(WireCase):
         self.assertEqual(other.ask(b"flush_all\r\n" + READ_ALL), b"OK\r\nEND\r\n")
         subprocess.run([BACKUP, "restore", folder, address, "--server", SERVER], check=True, capture_output=True)
         self.assertEqual(wire.ask(READ_ALL), expected)
-
-    @unittest.skipUnless(os.environ.get("TORC_FORMER_SERVER"), "there is no former release")
-    def test_nothing_is_written_until_all_nodes_are_upgraded(self):
-        former = self.nodes[0]
-        options, former.options = former.options, []
-        former.binary = os.environ["TORC_FORMER_SERVER"]
-        self.cluster.start_placed()
-        wire = self.wire(self.nodes[1].memcached_port)
-        replies = wire.ask(WRITE_ALL)
-        self.assertEqual(replies.count(b"SERVER_ERROR"), len(KEYS), replies)
-        self.assertRegex(replies, b"upgrade all nodes first|once all nodes run a release")
-        former.kill(signal.SIGTERM)
-        former.binary, former.options = SERVER, options
-        former.start()
-        await_that(lambda: wire.ask(WRITE_ALL).count(b"HD") == len(KEYS), self.cluster.logs)
 
 
 if __name__ == "__main__":

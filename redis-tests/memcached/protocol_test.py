@@ -3,7 +3,6 @@
 
 protocol_test.py --server PATH [unittest's arguments]
 """
-import os
 import random
 import re
 import shutil
@@ -214,7 +213,7 @@ class Items(PortCase):
         self.assertTrue(wire.ask(READ_ALL) == expected)
         values = link.ask("MGET", *VALUES)
         link.ask("SAVE")
-        for binary in filter(None, (shutil.which("redis-server"), os.environ.get("TORC_FORMER_SERVER"))):
+        for binary in filter(None, [shutil.which("redis-server")]):
             self.stop(signal.SIGKILL)
             link = self.start("--save", "", binary=binary)
             self.assertTrue(link.ask("MGET", *VALUES) == values)

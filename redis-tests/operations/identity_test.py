@@ -1,10 +1,7 @@
 #!/usr/bin/env python3
 """Two clusters with the same name and secret stay apart, whatever happens to their addresses.
 
-identity_test.py --server PATH [--former PATH] [unittest's arguments]
-
-`--former`, or else TORC_FORMER_SERVER, is a torc-server whose hellos have no cluster id; without it
-the tests that need one are skipped.
+identity_test.py --server PATH [unittest's arguments]
 """
 import os
 import signal
@@ -13,10 +10,9 @@ import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "cluster"))
 import cluster_test  # noqa: E402
-from cluster_under_test import OPEN_TO_FORMER, Cluster, ReplyError  # noqa: E402
+from cluster_under_test import Cluster, ReplyError  # noqa: E402
 from server_under_test import take_flags  # noqa: E402
 
-FORMER = None
 
 
 def addresses(nodes):
@@ -105,32 +101,7 @@ class TwoClusters(cluster_test.ClusterTest):
         self.until(lambda: "refused" in first.log(), 30, first.log)
         self.assertNotIn("trouble with", first.log())
 
-    def test_a_cluster_of_the_former_release_does_not_get_in_and_upgrades_node_by_node(self):
-        if FORMER is None:
-            self.skipTest("there is no --former")
-        for node in self.shop.nodes + self.blog.nodes:
-            node.binary = FORMER
-        self.begin(self.shop, self.blog)
-        for node in self.shop.nodes:
-            node.kill(signal.SIGTERM)
-            node.binary = cluster_test.SERVER
-            node.start(*OPEN_TO_FORMER)
-            self.shop.wait_placed()
-        newcomer = self.shop.add()
-        newcomer.binary = FORMER
-        newcomer.start()
-        self.shop.wait_placed()
-        newcomer.kill(signal.SIGTERM)
-        newcomer.binary = cluster_test.SERVER
-        newcomer.start()
-        self.blog.add().start()
-        self.assert_apart()
-        self.swap_addresses()
-        self.says(self.shop, "belongs to another cluster with the same name and secret")
-        self.assert_apart()
-
 
 if __name__ == "__main__":
     cluster_test.SERVER = os.path.abspath(take_flags(sys.argv, "--server")[0])
-    FORMER = next(map(os.path.abspath, take_flags(sys.argv, "--former")), os.environ.get("TORC_FORMER_SERVER"))
     unittest.main(verbosity=2)

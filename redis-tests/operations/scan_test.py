@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Scans return every element while leads move and nodes restart. TORC_FORMER_SERVER may name the last release, for an upgrade.
+"""Scans return every element while leads move and nodes restart.
 
 scan_test.py --server PATH [unittest's arguments]
 """
@@ -118,24 +118,6 @@ class Scans(MovingLeads):
             place, keys = client.call("CLUSTERSCAN", place, "COUNT", 100)
             everywhere += keys
         self.assertEqual(sorted(everywhere), sorted(NAMES))
-
-    @unittest.skipUnless(os.environ.get("TORC_FORMER_SERVER"), "there is no former release")
-    def test_a_cursor_of_the_former_release_starts_over(self):
-        self.cluster.start_anew_open_to_former()
-        self.fill_values()
-        self.nodes[0].kill(signal.SIGTERM)
-        self.nodes[0].binary = os.environ["TORC_FORMER_SERVER"]
-        self.nodes[0].start()
-        self.cluster.wait_placed()
-        former, later = self.copy(self.nodes[0]), self.copy(self.nodes[1])
-        # No cursor makes ZSCAN start over at the former release.
-        for one, other, scans in ((former, later, SCANS), (later, former, SCANS[:2])):
-            for *words, step in scans:
-                found, cursor = [], 0
-                while len(found) < len(NAMES) / 2:
-                    cursor = self.page(one, words, cursor, found, step)
-                self.finish(other, words, cursor, found, step)
-                self.assertEqual(set(found), NAMES)
 
 
 if __name__ == "__main__":

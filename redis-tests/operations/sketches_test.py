@@ -1,15 +1,14 @@
 #!/usr/bin/env python3
-"""Filters, sketches and the rate limiter in a cluster. TORC_FORMER_SERVER may name a release without them, for an upgrade.
+"""Filters, sketches and the rate limiter in a cluster.
 
 sketches_test.py --server PATH [unittest's arguments]
 """
 import os
-import signal
 import sys
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
-from cluster_under_test import Client, ClusterClient, ReplyError  # noqa: E402
+from cluster_under_test import Client, ReplyError  # noqa: E402
 from linked_case import LinkedCase  # noqa: E402
 from server_under_test import take_flags  # noqa: E402
 from standalone_cluster import StandaloneCluster  # noqa: E402
@@ -71,36 +70,6 @@ class Sketches(LinkedCase):
         self.assertEqual(link.call("CMS.QUERY", "more counts", 0, 700, 1499), [6, 4, 2])
         self.assertEqual(link.call("TDIGEST.MAX", "merged digest"), b"1499")
         self.assertEqual(link.call("CL.THROTTLE", "rate", 2, 1, 3600)[:3], [1, 3, 0])
-
-    @unittest.skipUnless(os.environ.get("TORC_FORMER_SERVER"), "there is no former release")
-    def test_none_is_made_until_all_nodes_are_upgraded(self):
-        former = self.nodes[0]
-        options, former.options = former.options, []
-        former.binary = os.environ["TORC_FORMER_SERVER"]
-        self.cluster.start_placed()
-        client = ClusterClient([node.port for node in self.nodes])
-        self.addCleanup(client.close)
-        keys = (key for key in map(str, range(100)) if client.call("EXISTS", key) == 0 and client.where[key] != former.port)
-        newer = self.link(self.nodes[1].port)
-        # The same holds for all other types that came later.
-        makers = [(client, "BF.ADD", next(keys), "item"), (client, "JSON.SET", next(keys), "$", "{}"),
-                  (client, "VADD", next(keys), "VALUES", 1, 1, "item"), (client, "FT.SUGADD", next(keys), "item", 1),
-                  (newer, "FT.CREATE", "i", "SCHEMA", "t", "TEXT")]
-
-        def refusal(link, *words):
-            try:
-                return str(link.call(*words))
-            except ReplyError as error:
-                return str(error)
-
-        for maker in makers:
-            self.assertIn("upgrade all nodes first", refusal(*maker))
-        former.kill(signal.SIGTERM)
-        former.binary, former.options = SERVER, options
-        former.start()
-        for maker in makers:
-            self.until(lambda: refusal(*maker) in ("1", "OK"))
-        self.assertEqual(self.cluster.running(), self.nodes)
 
 
 if __name__ == "__main__":

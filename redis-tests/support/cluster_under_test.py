@@ -10,7 +10,6 @@ import time
 from free_ports import node_port
 
 # Holds the version back. Earlier releases do not know this flag.
-OPEN_TO_FORMER = ("--cluster-version-max", "1")
 
 
 class ReplyError(Exception):
@@ -159,7 +158,7 @@ class Cluster:
 
     def hold_leads(self):
         """Before the start, for tests that look a leader up and then address it: under sanitizers any test is load enough
-        for the balancer to move leads. Earlier releases do not know the directive."""
+        for the balancer to move leads."""
         with open(self.config, "a", encoding="utf-8") as file:
             file.write("cluster-balance-min-cpu 100\n")
 
@@ -171,13 +170,6 @@ class Cluster:
         self.start(*options)
         self.wait_ok()
         self.wait_placed()
-
-    def start_anew_open_to_former(self):
-        """As a new cluster that lets in a node of any earlier release."""
-        for node in self.nodes:
-            node.kill()
-            node.wipe()
-        self.start_placed(*OPEN_TO_FORMER)
 
     def stop(self, keep=False):
         for node in self.nodes:

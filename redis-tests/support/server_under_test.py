@@ -16,13 +16,13 @@ from free_ports import free_port
 class Server:
     """A server process; ready when it answers PING or asks for a password."""
 
-    def __init__(self, binary, *args):
+    def __init__(self, binary, *args, config=None):
         self.port = free_port()
         self.directory = tempfile.mkdtemp(prefix="torc-cli-")
         self.log = open(os.path.join(self.directory, "log"), "wb")
+        settings = [config] if config else ["--bind", "127.0.0.1", "--save", "", "--appendonly", "no"]
         self.process = subprocess.Popen(
-            [binary, "--port", str(self.port), "--bind", "127.0.0.1", "--save", "", "--appendonly", "no",
-             "--dir", self.directory, *args],
+            [binary, *settings, "--port", str(self.port), "--dir", self.directory, *args],
             stdout=self.log, stderr=subprocess.STDOUT, cwd=self.directory)
         deadline = time.monotonic() + 20
         while not self.answers():

@@ -3,8 +3,8 @@
 # shellcheck disable=SC2154
 
 all_parts=(tests lint sanitizers planted asan tsan long sim peers upgrade clients package kubernetes)
-# The releases from which a cluster must upgrade node by node, the latest first.
-releases=(51e08e12 ab511396)
+# The release from which a cluster must upgrade node by node.
+latest_release=54ae00d1
 dev_server=build/dev/src/torc-server
 
 is_part() { [[ " ${all_parts[*]} " == *" $1 "* && $1 != *" "* ]]; }
@@ -128,35 +128,23 @@ build_release() {
     mv "$folder/tree/build/src/torc-server" "$folder" && rm -rf "$folder/tree"
 }
 
-# beside_release PROGRAM PATTERN: the cases of a black-box test that need TORC_FORMER_SERVER.
-beside_release() {
-  step "$1 beside $(basename "${TORC_FORMER_SERVER%/*}")" python3 "redis-tests/$1" --server "$dev_server" -k "$2"
+part_upgrade() {
+  local former=$root/build/former/$latest_release/torc-server
+  step "build (dev)" build dev torc-server || return
+  step "build (release $latest_release)" build_release "$latest_release" || return
+  step "upgrade from $latest_release, and back" python3 redis-tests/cluster/upgrade_test.py --server "$dev_server" --former "$former"
 }
 
-part_upgrade() {
-  local release
-  local -x TORC_FORMER_SERVER
-  step "build (dev)" build dev torc-server || return
-  for release in "${releases[@]}"; do
-    step "build (release $release)" build_release "$release" || continue
-    TORC_FORMER_SERVER=$root/build/former/$release/torc-server
-    step "upgrade from $release, and back" python3 redis-tests/cluster/upgrade_test.py --server "$dev_server" \
-      --former "$TORC_FORMER_SERVER"
-    beside_release operations/identity_test.py former_release
-    beside_release operations/scan_test.py former_release
-    beside_release memcached/protocol_test.py redis_reads_the_values
-    # These need a release without sketches, items and balancing.
-    [[ $release == ab511396 ]] || continue
-    beside_release operations/sketches_test.py until_all_nodes_are_upgraded
-    beside_release memcached/cluster_test.py until_all_nodes_are_upgraded
-    beside_release cluster/balance_test.py earlier_release
-  done
+# try_frameworks NAME DATABASE ARGUMENT...: caches, sessions and rate limiters of Django, Laravel, Symfony and Rails.
+try_frameworks() {
+  step "frameworks ($1, database $2)" env TORC_TEST_DB="$2" python3 redis-tests/ecosystem/ecosystem_test.py "${@:3}" \
+    -k django -k laravel -k symfony -k rails
 }
 
 # The same tasks beside redis-server first: what fails there is the tests' or the libraries' own.
 part_clients() {
-  local server threads clients=redis-tests/ecosystem/cluster/cluster_clients_test.py
-  local TORC_REDISVL_PYTHON=${TORC_REDISVL_PYTHON:-}
+  local server threads file clients=redis-tests/ecosystem/cluster/cluster_clients_test.py
+  local TORC_REDISVL_PYTHON=${TORC_REDISVL_PYTHON:-} TORC_VALKEY_9_1=${TORC_VALKEY_9_1:-}
   step "packages (client libraries, browser)" install_packages "${ecosystem_packages[@]}" "${browser_packages[@]}"
   step "RedisVL" install_redisvl
   step "build (dev)" build dev torc-server || return
@@ -165,6 +153,12 @@ part_clients() {
   done
   step "client libraries (standalone port)" python3 redis-tests/ecosystem/ecosystem_test.py --cluster --server "$dev_server"
   step "client libraries (while nodes are killed)" python3 redis-tests/ecosystem/ecosystem_test.py --kills --server "$dev_server"
+  step "Valkey 9.1" install_peer TORC_VALKEY_9_1 valkey-server 9.1
+  [[ -z $TORC_VALKEY_9_1 ]] || try_frameworks Valkey 0 --server "$TORC_VALKEY_9_1"
+  # Each database of webapp.conf has other rules.
+  for file in torc:0 cluster:0 cache:0 webapp:0 webapp:1 webapp:2; do
+    try_frameworks "${file%:*}.conf" "${file#*:}" --server "$dev_server" --file "${file%:*}.conf"
+  done
   step "clients of Sentinel" python3 redis-tests/ecosystem/sentinel/sentinel_clients_test.py --server "$dev_server"
   step_or_skip "sessions on available keys" python3 redis-tests/ecosystem/available/sessions_test.py --server "$dev_server"
   step "cluster clients (redis-server)" python3 "$clients" --server redis-server
