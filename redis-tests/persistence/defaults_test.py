@@ -64,7 +64,7 @@ class Defaults(FolderTest):
         await_that(lambda: figure(copy, "master_link_status") == "up", replica.told)
         self.stop(signal.SIGKILL)
         self.launch("--save", "", "--port", port)
-        replica.wait_told("replica-accept-data-loss")
+        replica.wait_told("it has restarted with less data")
         self.assertEqual(copy.ask("GET", "k"), b"v")
 
 

@@ -44,7 +44,7 @@ void NodePasses::SetUsers(const AclUsers& users) {
 
 void NodePasses::SetMemberKey(std::string_view key) {
   const std::lock_guard lock(mutex_);
-  member_key_ = key;
+  if (!key.empty()) member_key_ = key;
 }
 
 std::string NodePasses::Prove(std::string_view text) const {

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "command/stats/info.h"
 #include "node/coordinator/plan.h"
+#include "command/key_names.h"
 
 namespace torc::cluster {
 namespace {
@@ -177,6 +178,7 @@ void PlanInfo(Stage& stage) {
         nodes.emplace_back(DecodeNodeFigures(answer).value_or(NodeFigures())).blocked_clients;
   }
   ReplaceSection(&info, "# Keyspace\r\n", KeyspaceLines(nodes, stage.partition_count()));
+  if (!MaySeeAllKeys(stage.client())) ReplaceSection(&info, "# Hotkeys\r\n", "");
   ReplaceField(&info, "blocked_clients", std::to_string(blocked_clients));
   const bool is_sentinel = stage.client().taken_for == TakenFor::kSentinel;
   ReplaceField(&info, "redis_mode", is_sentinel ? "sentinel" : "standalone");

@@ -181,23 +181,28 @@ Scratch& Restore(Stage& stage) {
   return scratch;
 }
 
-// False if the elements name no key.
+// False if the elements name no key; else the stage has asked, or replied.
 bool FetchByPatterns(Stage& stage, Scratch& scratch) {
   const Call& call = stage.call();
   const Words unsorted = {"SORT_RO", call.args[1], "BY", "nosort"};
   const Command& sort = *stage.state().parts.commands->FindOwn("sort_ro");
   const std::string elements = scratch.Run(sort, {.db = call.db, .args = unsorted}).reply;
-  std::set<Scratch::Key> known = scratch.keys();
+  std::vector<std::string> keys;
   for (const std::string_view pattern : SortPatterns(stage.argv())) {
     const size_t star = pattern.find('*');
     std::string_view rest = pattern.substr(star + 1);
     const size_t arrow = rest.find("->");
     if (arrow != std::string_view::npos && arrow + 2 < rest.size()) rest = rest.substr(0, arrow);
     for (const std::string_view element : ElementsOf(elements)) {
-      std::string key(pattern.substr(0, star));
-      Fetch(stage, &known, call.db, key.append(TextOf(element)).append(rest));
+      keys.emplace_back(pattern.substr(0, star)).append(TextOf(element)).append(rest);
+      if (stage.state().services().cluster->IsAvailable(call.db, keys.back())) {
+        stage.Reply(EncodedError(errors::kSortOfAvailable));
+        return true;
+      }
     }
   }
+  std::set<Scratch::Key> known = scratch.keys();
+  for (const std::string& key : keys) Fetch(stage, &known, call.db, key);
   return known.size() > scratch.keys().size();
 }
 
@@ -271,14 +276,7 @@ void PlanOverCopies(Stage& stage) {
   if (HasFetchedTooMuch(stage)) return stage.Reply(std::string(kCopiesTooLarge));
   Scratch& scratch = Restore(stage);
   const bool has_patterns = stage.number() == 1 && ReadsByPattern(*call.command, stage.argv());
-  if (has_patterns && FetchByPatterns(stage, scratch)) {
-    const auto is_available = [&](const CopiedKeys::Key& key) {
-      return stage.state().services().cluster->IsAvailable(key.db, key.name);
-    };
-    if (std::ranges::any_of(stage.StateAs<CopiedKeys>().keys, is_available))
-      stage.Reply(EncodedError(errors::kSortOfAvailable));
-    return;
-  }
+  if (has_patterns && FetchByPatterns(stage, scratch)) return;
   Scratch::Result result = stage.RunInScratch();
   if (!WriteBack(stage, scratch, &result)) return stage.Reply(std::move(result.reply));
   stage.EndWithReply(std::move(result.reply), Stage::Holds::kUnlessError);

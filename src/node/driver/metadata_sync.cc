@@ -42,6 +42,7 @@ std::vector<SharedChange> MetadataSync::Begin(const TopologyState& heard) {
                                                : context_->users->Recall(UserNotesIn(heard)));
   if (context_->node->groups().Find(kTopologyGroup) == nullptr) return records_.Begin(heard);
   const TopologyState own = context_->node->NewestTopology();
+  context_->link_proof->passes().SetMemberKey(MemberKeyOf(own));
   is_unsure_ = own.epoch() > heard.epoch();
   return records_.Begin(is_unsure_ ? own : heard);
 }
@@ -61,8 +62,7 @@ bool MetadataSync::Look(MonoUs now) {
     for (const auto& [name, text] : context_->node->topology().policies())
       bytes += name.size() + text.size();
     context_->shared_state->text_bytes = bytes;
-    if (const std::string_view key = MemberKeyOf(context_->node->topology()); !key.empty())
-      context_->link_proof->passes().SetMemberKey(key);
+    context_->link_proof->passes().SetMemberKey(MemberKeyOf(context_->node->topology()));
   }
   ClusterMetadata::Output output;
   const uint64_t ticket = lock_.TicketIn(context_->node->topology(), context_->node->id());

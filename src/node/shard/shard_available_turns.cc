@@ -39,8 +39,11 @@ void ShardAvailable::NoteClusterMap() {
             : 0;
   if (policy.version == policy_version()) return;
   policy_version_.store(policy.version, std::memory_order_release);
-  survey_.reset();
-  if (policy.next) survey_.emplace(policy);
+  if (policy.next) {
+    survey_.emplace(policy);
+  } else {
+    survey_.reset();
+  }
 }
 
 void ShardAvailable::FollowSettings() {
