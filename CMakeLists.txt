@@ -51,10 +51,12 @@ add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}/=)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options(-Wno-error=stringop-overflow -Wno-error=array-bounds -Wno-error=restrict
     -Wno-error=maybe-uninitialized)
+  # Of a reference that a function returns it suspects every temporary argument; members that are left out are zero.
+  add_compile_options($<$<COMPILE_LANGUAGE:CXX>:-Wno-dangling-reference> -Wno-missing-field-initializers)
   add_compile_options(-Wno-cpp)  # Debian's Abseil includes <ciso646>, which says that it is obsolete
 else()
   add_compile_options(-Wno-sign-conversion)  # g++ has it apart from -Wconversion
-  add_compile_options("-Wno-#warnings")  # as -Wno-cpp
+  add_compile_options("-Wno-#warnings" -Wno-missing-designated-field-initializers)  # as above
 endif()
 if(TORC_SANITIZE)
   add_compile_options(-fsanitize=${TORC_SANITIZE} -fno-sanitize-recover=all)

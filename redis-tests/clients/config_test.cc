@@ -35,7 +35,7 @@ std::string ReadFile(const std::string& path) {
 using Values = std::map<std::string, std::string>;
 
 TEST_CASE("CONFIG GET takes several names and globs, any case, and each parameter once") {
-  Server server;
+  Server server({"--maxmemory", "0"});
   Connection client = server.Client();
   CHECK(Get(client, {"maxmemory"}) == Values{{"maxmemory", "0"}});
   CHECK(Get(client, {"MAXMEMORY", "port", "nonsense"}) ==

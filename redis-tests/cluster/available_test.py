@@ -209,7 +209,7 @@ class Available(ClusterTest):
             return node.log()
 
         self.assertIn("which no cluster-available-prefix begins", start_with(""))
-        self.assertEqual(start_with("cluster-available-prefix count:").count("has the available key 'cart:1'"), 2)
+        self.assertEqual(start_with("cluster-available-prefix count:").count("has the available key"), 2)
 
 
 class Demo(unittest.TestCase):

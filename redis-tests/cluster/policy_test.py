@@ -80,8 +80,10 @@ class Policy(ClusterTest):
         with self.assertRaisesRegex(ReplyError, "both available keys and others"):
             client.call("MOVE", "k", 1)
         link.call("SELECT", 1)
-        with self.assertRaisesRegex(ReplyError, "CLUSTER SCANAVAILABLE lists them"):
-            link.call("FLUSHDB")
+        link.call("SET", "gone", 1)
+        for each in [self.link(other.port) for other in self.nodes]:
+            self.assertEqual([each.call("SELECT", 1), each.call("FLUSHDB")], ["OK", "OK"])
+        self.until(lambda: link.call("GET", "gone") is None)
         for key, values in (("k", [b"two", b"one"]), ("flag:dark", [b"two"])):
             context, _ = link.call("GETVERSIONS", key)
             link.call("SETVERSION", key, context, "one")

@@ -36,7 +36,7 @@ def main():
         print("skipped: haproxy is not installed")
         return 77
     cluster = StandaloneCluster(os.path.abspath(options.server), 4 if options.restarts else 3,
-                                ("cluster-partitions 64", "enable-debug-command yes", "cluster-compare-interval 1",
+                                ("cluster-partitions 64", "enable-debug-command yes", "cluster-compare-interval 1", "maxmemory 0",
                                  *(AVAILABLE if "--available" in flags else ())))
     try:
         cluster.start_placed()

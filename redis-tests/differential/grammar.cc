@@ -38,9 +38,14 @@ struct Grammar::CompiledGroup {
 };
 
 Grammar::Grammar(std::vector<Group> groups) {
+  // Unlike Redis, Torc lists only the keys that a user may read.
+  const bool has_users = std::ranges::contains(groups, "acl", &Group::name);
   for (const Group& group : groups) {
     CompiledGroup compiled{.share = group.share, .rules = {}};
     for (const Rule& rule : group.rules) {
+      const bool lists_keys = rule.text.starts_with("KEYS") || rule.text.starts_with("SCAN") ||
+                              rule.text.starts_with("RANDOMKEY");
+      if (has_users && lists_keys) continue;
       compiled.rules.push_back({.rule = rule, .root = ParseRule(rule.text)});
       compiled.weight_total += rule.weight;
     }

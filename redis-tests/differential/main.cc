@@ -44,8 +44,8 @@ constexpr const char* kUsage =
 struct Flags {
   std::string ours;
   std::string peer = "redis-server";
-  std::vector<std::string> ours_args = {"--enable-debug-command", "yes"};
-  std::vector<std::string> peer_args = {"--enable-debug-command", "yes"};
+  std::vector<std::string> ours_args = {"--enable-debug-command", "yes", "--maxmemory", "0"};
+  std::vector<std::string> peer_args = {"--enable-debug-command", "yes", "--maxmemory", "0"};
   std::string groups = "all";
   CampaignOptions campaign;
   DuelOptions duel;

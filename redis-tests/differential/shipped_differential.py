@@ -9,6 +9,7 @@ import subprocess
 import sys
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
+from link import Link  # noqa: E402
 from shipped import CLUSTER_FILES, shipped  # noqa: E402
 
 
@@ -21,6 +22,10 @@ def main():
         flags += ["--no-encodings", "--clock-skew", "3"]
     server = shipped(os.path.abspath(options.server), options.file, "enable-debug-command yes")
     try:
+        # The peer is asked for these too.
+        link = Link(server.port)
+        for name in ("maxmemory", "maxmemory-policy"):
+            flags += ["--peer-arg", f"--{name}", "--peer-arg", link.ask("CONFIG", "GET", name)[1].decode().replace("s3fifo", "lru")]
         return subprocess.run([options.differential, *flags, "--ours", str(server.port), "--no-places"], check=False).returncode
     finally:
         server.stop()

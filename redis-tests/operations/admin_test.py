@@ -56,7 +56,7 @@ class Failing(Operated):
     def test_status_follows_the_loss_of_two_nodes_and_recover_brings_the_keys_back(self):
         first, second, third = self.nodes
         text = self.comes_to_say(0, "16 safe, 0 at risk, 0 down", "status", at(first))
-        rows = re.findall(r"^\w{8} +127.0.0.1:\d+ +well +(\d+) +([\d,]+) +\S+ +yes$", text, re.M)
+        rows = re.findall(r"^\w{8} +127.0.0.1:\d+ +well +(\d+) +([\d,]+) +\S+ of \S+ +yes$", text, re.M)
         self.assertEqual([sum(int(cell.replace(",", "")) for cell in column) for column in zip(*rows)],
                          [16384, cluster_test.KEYS], text)
         self.says(0, "nothing to recover", "recover", at(first))

@@ -54,7 +54,7 @@ class OneServer(unittest.TestCase):
 
     def test_a_deletion_by_pattern_is_one_line(self):
         self.assertEqual(self.audit("SET page:1 v", "DELMATCH page:*", "ACL USAGE"),
-                         ['user="default" db=0 ran delmatch "page:*"'])
+                         ['user="default" db=0 ran delmatch (redacted)'])
 
     def test_a_shutdown_is_logged_before_the_end(self):
         self.link.send(("SHUTDOWN", "NOSAVE"))

@@ -36,6 +36,8 @@ class Names:
         self.write_both()
         self.assertEqual(replies(shop, ("KEYS", "*"), ("SCAN", 0, "COUNT", 10000)), [[OWN.encode()], [b"0", [OWN.encode()]]])
         self.assertEqual(set(replies(shop, *[("RANDOMKEY",)] * 20)) - {None}, {OWN.encode()})
+        self.assertEqual(shop.call("EVAL", "return redis.call('KEYS', '*')", 0), [OWN.encode()])
+        self.assertEqual(shop.transact(("KEYS", "*")), [[OWN.encode()]])
 
     def test_so_do_events_invalidations_and_monitors(self):
         self.admin.call("CONFIG", "SET", "notify-keyspace-events", "KEA")
@@ -134,8 +136,8 @@ class Password(LinkedCase):
 
     def test_nobody_gets_round_it_as_a_forwarding_node(self):
         link = self.link(self.cluster.nodes[1].port)
-        challenge = str(replies(link, ("CLUSTER", "FORWARD"))[0]).rstrip("'")
-        self.assertRaisesRegex(ReplyError, "WRONGPASS", link.call, "CLUSTER", "FORWARD", challenge[challenge.index("@"):])
+        challenge = str(link.call("CLUSTER", "FORWARD", "HELLO")).rstrip("'")
+        self.assertRaisesRegex(ReplyError, "WRONGPASS", link.call, "CLUSTER", "FORWARD", "PROOF", challenge[challenge.index("@"):])
 
 
 if __name__ == "__main__":

@@ -41,7 +41,7 @@ class ReadLease(MovingLeads):
         paused.environment = clock.environment
         paused.start()
         self.cluster.wait_placed()
-        self.until(lambda: paused.figures()["cluster_partitions_led"] != "0")
+        self.until(lambda: paused.port in self.leader_ports(paused).values())
         key, link = self.key_of(paused), self.link(paused.port)
         self.assertEqual(self.replies(link, ("SET", key, "old"), ("GET", key)), ["OK", b"old"])
         paused.process.send_signal(signal.SIGSTOP)

@@ -150,7 +150,7 @@ class Password(Rotation):
         return [[word for word in ("first", "second", "third") if accepts(node, word)] for node in self.nodes]
 
     def test_by_commands_and_then_by_files_without_disks(self):
-        self.make(*CACHE)
+        self.make(*CACHE, "cluster-secret of-the-nodes")
         self.begin("--requirepass", "first")
         with self.load():
             self.ask(self.nodes[0], "ACL", "SETUSER", "default", ">second")

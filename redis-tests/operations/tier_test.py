@@ -193,7 +193,7 @@ class Tier(LinkedCase):
             self.until(lambda: self.figure(node, "tier_used_bytes") == 0)
 
     def test_a_backup_has_the_cold_keys_of_both_kinds(self):
-        link = self.start("maxdisk 1gb", "cluster-available-prefix key:1", AVAILABLE[1])
+        link = self.start("maxdisk 1gb", "cluster-available-prefix key:1")
         fill(link, KEYS, SIZE)
         with tempfile.TemporaryDirectory() as folder:
             where = (f"127.0.0.1:{self.nodes[0].port}", folder + "/backup")

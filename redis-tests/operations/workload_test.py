@@ -80,6 +80,7 @@ class Curve(WorkloadCase):
         size, ratio, error = curve_of(link, "pages")[3]
         self.assertEqual(size, 32 * MB)
         self.assertAlmostEqual(ratio, real[1], delta=error + 0.02)
+        link.call("CONFIG", "SET", "maxmemory", 0)
         for words, cause in (((), "Without maxmemory"), (("default",), "Without maxmemory"), (("none",), "No such pool"),
                              (("pages", "more"), "syntax")):
             self.assertRaisesRegex(ReplyError, cause, link.call, "POOL", "CURVE", *words)

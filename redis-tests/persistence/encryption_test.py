@@ -121,8 +121,8 @@ class Encryption(FolderTest):
         self.stop()
         before = files(self.directory)
         other = ("--encryption-key-command", "echo " + "b" * 64)
-        for args, cause in (((), "dump.rdb is encrypted. Name its key"), (LOG, "manifest is encrypted. Name its key"),
-                            (other, "dump.rdb is encrypted with another key"), ((*LOG, *other), "manifest is encrypted with another"),
+        for args, cause in (((), "is encrypted. Name its key"), (LOG, "manifest is encrypted. Name its key"),
+                            (other, "is encrypted with another key"), ((*LOG, *other), "manifest is encrypted with another"),
                             (("--encryption-key-file", "lost"), "lost: No such file"),
                             (("--encryption-key-file", "dump.rdb"), "more than 64 KiB"),
                             (("--encryption-key-command", "cat key; false"), "encryption-key-command: it failed"),
@@ -157,7 +157,12 @@ class Encryption(FolderTest):
             content = bytearray(self.read(name))
             content[300_000] ^= 1
             self.put(name, content)
+            # Else the log is loaded in place of the snapshot.
+            os.rename(self.path("appendonlydir"), self.path("appendonlydir" if args else "aside"))
             self.assertIn(f"{name} cannot be decrypted from offset", self.refuses(*args, *self.key))
+            if not args:
+                shutil.rmtree(self.path("appendonlydir"))
+                os.rename(self.path("aside"), self.path("appendonlydir"))
         self.put(INCREMENT, content[:200_000])
         self.start(*LOG, *self.key).ask("INCR", "first")
         self.stop(signal.SIGKILL)

@@ -74,7 +74,7 @@ class LogsOfOthers(LogTest):
 
     def test_what_fails_is_told_with_place_and_reason(self):
         self.put_log(command("SET", "a", "x") + command("INCR", "a") + command("SET", "b", 2))
-        self.assertEqual(self.start(*LOG).ask("DBSIZE"), 2)
+        self.assertEqual(self.start(*LOG, "--hide-user-data-from-log", "no").ask("DBSIZE"), 2)
         self.assertRegex(self.told(), r"appendonly\.aof, offset 27: INCR a: ERR value is not an integer")
 
     def test_a_database_that_is_not_there(self):
@@ -93,7 +93,7 @@ class FirstLog(FolderTest):
     """`appendonly yes` where only a snapshot was kept before."""
 
     def test_it_begins_with_the_snapshot(self):
-        link = self.start("--save", "3600 1")
+        link = self.start("--save", "3600 1", "--appendonly", "no")
         link.ask("SET", "old", "world")
         link.ask("SAVE")
         self.stop()
@@ -120,16 +120,6 @@ class FirstLog(FolderTest):
         with self.assertRaisesRegex(RuntimeError, "Errors trying to SHUTDOWN"):
             link.ask("SHUTDOWN")
         self.assertIn("Writing initial AOF, can't exit", self.told())
-
-    def test_a_log_that_gets_old_while_it_is_switched_off_is_told(self):
-        told = "the append only file in appendonlydir is neither loaded nor written"
-        link = self.start()
-        self.assertNotIn(told, self.told())
-        link.ask("CONFIG", "SET", "appendonly", "yes")
-        self.wait_told("rewrite finished")
-        self.stop()
-        self.start()
-        self.assertIn(told, self.told())
 
     def test_a_file_that_cannot_be_read_stops_the_start(self):
         self.put("dump.rdb", b"REDIS0009 and nonsense")

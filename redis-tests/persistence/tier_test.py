@@ -24,7 +24,7 @@ from server_under_test import Server  # noqa: E402
 from tier_keys import fill, info_of, value_of, wrong_keys  # noqa: E402
 
 MEMORY = 24 << 20
-TIER = ("--maxmemory", str(MEMORY), "--maxdisk", "1gb", "--threads", "1")
+TIER = ("--maxmemory", str(MEMORY), "--maxdisk", "1gb", "--threads", "1", "--appendonly", "no")
 SIZE = 20_000
 KEYS = range(3000)
 KEPT = "are still in the disk tier"
@@ -123,7 +123,7 @@ class Tier(server_in_folder.FolderTest):
         self.assertIn("The disk tier does not have this snapshot's keys", self.told())
 
     def test_a_collection_larger_than_memory_is_refused_and_named(self):
-        link = self.filled("--save", "")
+        link = self.filled("--save", "", "--hide-user-data-from-log", "no")
         with self.assertRaisesRegex(ReplyError, "^OOM"):
             for count in KEYS:
                 link.call("RPUSH", "huge", value_of(count, SIZE))
@@ -321,7 +321,7 @@ class Tier(server_in_folder.FolderTest):
             self.assertEqual(client.makefile("rb").read(), b":1\r\n:2\r\n:3\r\n")
 
     def test_settings_that_cannot_work_are_refused(self):
-        self.assertIn("maxdisk needs maxmemory", self.refuses("--maxdisk", "1gb"))
+        self.assertIn("maxdisk needs maxmemory", self.refuses("--maxdisk", "1gb", "--maxmemory", "0"))
         self.put("file", b"")
         self.assertIn("cannot use tier-dir 'file'", self.refuses(*TIER, "--tier-dir", "file"))
         other = Server(server_in_folder.SERVER, *TIER)

@@ -397,7 +397,8 @@ def offers(held, link):
     settings = settings_of(link)
     wrong = [f"the command {name} is gone, or has another arity: {arity} became {commands.get(name)}"
              for name, arity in held["commands"].items() if name not in commands or not accepts(commands[name], arity)]
-    return wrong + [f"the setting {name} is gone" for name in held["settings"] if name not in settings]
+    return wrong + [f"the setting {name} is gone" for name in held["settings"]
+                    if name not in settings and not link.ask("CONFIG", "GET", name)]
 
 
 def compare(binary, folder):

@@ -20,7 +20,7 @@ class Server:
         self.port = free_port()
         self.directory = tempfile.mkdtemp(prefix="torc-cli-")
         self.log = open(os.path.join(self.directory, "log"), "wb")
-        settings = [config] if config else ["--bind", "127.0.0.1", "--save", "", "--appendonly", "no"]
+        settings = [config] if config else ["--bind", "127.0.0.1", "--save", "", "--appendonly", "no", "--maxmemory", "0"]
         self.process = subprocess.Popen(
             [binary, *settings, "--port", str(self.port), "--dir", self.directory, *args],
             stdout=self.log, stderr=subprocess.STDOUT, cwd=self.directory)

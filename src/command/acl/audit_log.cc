@@ -68,7 +68,11 @@ bool IsHiddenFromAudit(const Services& services, const AuditedCall& call, size_t
     return position % 2 == 1 && services.process->config->IsSensitive(call.argv[position - 1]);
   if (call.command.own_name() == "acl")
     return call.argv[position].find_first_of("><#!") != std::string_view::npos;
-  return HidesUserData() || (call.redacted_args >> position & 1) != 0;
+  const bool may_name_keys = call.command.Is(Fanout::kDeleteMatches) ||
+                             call.command.own_name() == "debug" ||
+                             call.command.full_name == "pool|invalidate" ||
+                             call.command.spec.keys[0].begin != KeySpec::Begin::kNone;
+  return (may_name_keys && HidesUserData()) || (call.redacted_args >> position & 1) != 0;
 }
 
 }  // namespace

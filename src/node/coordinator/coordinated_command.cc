@@ -60,6 +60,7 @@ CoordinatedCommand::CoordinatedCommand(const CoordinatorParts* parts, uint64_t n
     deletion_ = std::make_unique<MatchDeletion>(parts->link->state().services(), *client,
                                                 ViewsOf(item.args));
     deletion_item_ = item;
+    request_.is_unseen = true;
     FollowDeletion();
     return;
   }

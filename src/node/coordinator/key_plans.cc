@@ -221,6 +221,14 @@ bool WriteBack(Stage& stage, Scratch& scratch, Scratch::Result* result) {
       }
     }
   }
+  // A key that it was to write, and leaves missing, loses its grace as by any deletion.
+  for (const CallKey& key : KeysOfCall(stage.command(), stage.call().db, stage.argv())) {
+    const bool is_left_missing = key.mode == LockMode::kExclusive && !IsError(result->reply) &&
+                                 scratch.keys().contains({key.db, std::string(key.text)}) &&
+                                 !scratch.keyspace().Peek(key.db, scratch.keyspace().Ref(key.text));
+    if (is_left_missing && events.try_emplace({key.db, std::string(key.text)}).second)
+      changed.emplace_back(key.db, key.text);
+  }
   for (size_t i = 0; i < result->effects.size(); ++i) {
     for (KeptEvent& event : result->effects[i].events) {
       const auto found = events.find({event.db, event.key});

@@ -39,6 +39,7 @@ struct Call {
   bool is_inside = false;   // of MULTI or a script
   bool has_waited = false;  // a blocking command that has found nothing before
   bool of_script = false;   // OOM is its reply, and not the end of the transaction
+  bool is_unseen = false;   // its reply goes to no client, so it may name any key
   uint64_t interest = 0;    // for kWatch, kCheckWatch and kAwait
   size_t repeat_count = 0;  // its script has called this command so often before
   std::optional<std::string> reply{};

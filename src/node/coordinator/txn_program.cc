@@ -59,6 +59,7 @@ void TxnProgram::AddCalls() {
                              .locks_exclusively = command.Has(kWrite) || command.Has(kMayReplicate),
                              .is_inside = request.is_queue,
                              .has_waited = request.has_waited,
+                             .is_unseen = request.is_unseen,
                              .interest = request.interest});
     if (!refusal.empty()) call.reply = EncodedError(refusal);
   }

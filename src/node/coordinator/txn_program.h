@@ -31,6 +31,7 @@ struct TxnRequest {
   OnReply on_reply;                  // null: the client waits, and the reply is its next
   std::vector<Item> items;
   bool is_queue = false;
+  bool is_unseen = false;                  // a step of DELMATCH
   bool is_too_large = false;               // by its arguments alone; a queue has no items then
   std::shared_ptr<RemoteWatches> watches;  // of EXEC; null: none
   uint64_t interest = 0;                   // of WATCH, or of a blocking command

@@ -185,7 +185,7 @@ Status AvailableDriver::Recover(const TopologyState& newest, uint64_t section_ha
   prefixes_ = context_->options->available_prefixes;
   std::erase(prefixes_, "");
   const std::optional<std::vector<std::string>> recorded = RecordedPrefixes(newest);
-  const bool was_unrecorded = !recorded && VersionOf(newest) < kFeaturePrefixRecord.since;
+  const bool was_unrecorded = !recorded && RecordedVersion(newest) < kFeaturePrefixRecord.since;
   if (newest.founded() && newest.section_hash() != section_hash && !was_unrecorded) {
     has_added_prefixes_ = std::erase_if(prefixes_, [&](const std::string& prefix) {
                             return !recorded || std::ranges::count(*recorded, prefix) == 0;

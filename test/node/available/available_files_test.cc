@@ -162,7 +162,7 @@ TEST_CASE("available keys are found after the hash seed has changed") {
   KeySet keys;
   for (int i = 0; i < 40; ++i) lone.Set(*keys.insert("cart:" + std::to_string(i)).first);
   lone.shard.options().keyspace.hash_seed = 77;
-  lone.node.Follow(lone.shard.options(), false);
+  lone.node.Follow(lone.shard.options());
   CHECK(lone.Keys() == keys);
 }
 

@@ -66,6 +66,9 @@ void EventLoop::Post(std::function<void()> work) {
 void EventLoop::Wake() {
   state_->wake();
 }
+bool EventLoop::HasUnhandledInput() const {
+  return false;  // a simulated turn takes all that has arrived
+}
 void EventLoop::RequestStop() {
   TORC_CHECK(false, "a simulated process ends by its destructor");
 }
