@@ -263,8 +263,8 @@ TEST_CASE("commands beyond Redis 7.2 are those we mean to have") {
             "hotkeys", "hotkeys|get", "hotkeys|help", "hotkeys|reset", "hotkeys|start",
             "hotkeys|stop", "xcfgset", "cluster|drain", "cluster|health", "cluster|recover",
             "client|quorum", "changes", "object|tier", "delmatch", "acl|usage", "pool", "pool|del",
-            "pool|flush", "pool|help", "pool|invalidate", "pool|list", "pool|load", "pool|set",
-            "pool|curve", "pool|prefixes", "pool|stats", "pool|tally"});
+            "pool|flush", "pool|help", "pool|invalidate", "pool|release", "pool|list", "pool|load",
+            "pool|set", "pool|curve", "pool|prefixes", "pool|stats", "pool|tally"});
 }
 
 TEST_CASE("every command says what it is for, and its syntax can be read") {

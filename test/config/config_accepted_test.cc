@@ -277,6 +277,7 @@ constexpr std::pair<std::string_view, const char*> kHigherSettings[] = {
     {"replica-announced", "yes"},
     {"replica-priority", "100"},
     {"replica-read-only", "yes"},
+    {"replica-accept-data-loss", "no"},
     {"replica-serve-stale-data", "yes"},
     {"replicaof", ""},
     {"slave-announce-ip", ""},

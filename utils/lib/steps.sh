@@ -130,7 +130,8 @@ run_tests() {
   rm -f "$report"
   CTEST_PARALLEL_LEVEL=$jobs ctest --test-dir "build/$preset" --output-on-failure --no-tests=error \
     --output-junit "$report" --test-output-size-passed 1000000 "$@" 2>&1 | tee "$log"
-  read -r bad total < <(sed -nE 's/.*, ([0-9]+) tests failed out of ([0-9]+).*/\1 \2/p' "$log") || true
+  read -r bad total < <(sed -nE 's/.*, ([0-9]+) tests failed out of ([0-9]+).*/\1 \2/p
+    s/^100% tests passed out of ([0-9]+).*/0 \1/p' "$log") || true
   if [[ -z ${total:-} ]]; then
     failed=$((failed + 1))
     failures+=("tests ($preset): ctest gave no summary")

@@ -243,12 +243,12 @@ TEST_CASE("who asks for another node's key is sent there, and its transaction wi
         "(error) EXECABORT Transaction discarded because of previous errors.");
 }
 
-TEST_CASE("what is published here is heard on other nodes, but for sharded channels") {
+TEST_CASE("what is published here is passed on to the cluster") {
   Node node;
   CHECK(node.engine.Run("PUBLISH news hello") == "0");
   CHECK(node.cluster.published == "news: hello");
   node.engine.Run("SPUBLISH sharded hello");
-  CHECK(node.cluster.published == "news: hello");
+  CHECK(node.cluster.published == "sharded: hello");
 }
 
 TEST_CASE("slots are not placed by hand") {
