@@ -58,6 +58,10 @@ else()
   add_compile_options(-Wno-sign-conversion)  # g++ has it apart from -Wconversion
   add_compile_options("-Wno-#warnings" -Wno-missing-designated-field-initializers)  # as above
 endif()
+# Debian's Abseil counts on other headers to bring this one. For g++ the precompiled ones do, which must come first.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" OR NOT TORC_TOGETHER OR NOT PROJECT_IS_TOP_LEVEL)
+  add_compile_options("SHELL:-include stdint.h")
+endif()
 if(TORC_SANITIZE)
   add_compile_options(-fsanitize=${TORC_SANITIZE} -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${TORC_SANITIZE})

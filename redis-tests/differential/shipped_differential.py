@@ -25,7 +25,8 @@ def main():
         # The peer is asked for these too.
         link = Link(server.port)
         for name in ("maxmemory", "maxmemory-policy"):
-            flags += ["--peer-arg", f"--{name}", "--peer-arg", link.ask("CONFIG", "GET", name)[1].decode().replace("s3fifo", "lru")]
+            value = link.ask("CONFIG", "GET", name)[1].decode().replace("s3fifo", "lru")
+            flags += ["--peer-arg", f"--{name}", "--peer-arg", value]
         return subprocess.run([options.differential, *flags, "--ours", str(server.port), "--no-places"], check=False).returncode
     finally:
         server.stop()

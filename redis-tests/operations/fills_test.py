@@ -132,7 +132,8 @@ class Fills:
     def check_a_deletion_ends_grace_and_bounds_the_stale_fill(self):
         first, other, deleter = self.links(3)
         deletions = (("DEL", "KEY"), ("UNLINK", "KEY", "elsewhere"), ("GETDEL", "KEY"), ("DELMATCH", "graced:gone*"),
-                     ("POOL", "FLUSH", "graced"), ("FLUSHDB",), ("FLUSHALL",), ("EXPIRE", "KEY", 0), ("SUNIONSTORE", "KEY", "none"))
+                     ("POOL", "FLUSH", "graced"), ("FLUSHDB",), ("FLUSHALL",), ("EXPIRE", "KEY", 0),
+                     ("SUNIONSTORE", "KEY", "none"))
         for number, deletion in enumerate(deletions):
             key = f"graced:gone{number}"
             self.expired(deleter, key)

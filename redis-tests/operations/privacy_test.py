@@ -137,7 +137,8 @@ class Password(LinkedCase):
     def test_nobody_gets_round_it_as_a_forwarding_node(self):
         link = self.link(self.cluster.nodes[1].port)
         challenge = str(link.call("CLUSTER", "FORWARD", "HELLO")).rstrip("'")
-        self.assertRaisesRegex(ReplyError, "WRONGPASS", link.call, "CLUSTER", "FORWARD", "PROOF", challenge[challenge.index("@"):])
+        cluster_id = challenge[challenge.index("@"):]
+        self.assertRaisesRegex(ReplyError, "WRONGPASS", link.call, "CLUSTER", "FORWARD", "PROOF", cluster_id)
 
 
 if __name__ == "__main__":

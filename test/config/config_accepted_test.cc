@@ -384,6 +384,7 @@ TEST_CASE("every name is one of Redis's, or one of the few of our own") {
                                           "memcached-port",
                                           "memcached-tls-port",
                                           "pin-threads",
+                                          "replica-accept-data-loss",
                                           "pipeline-order",
                                           "proxy-protocol-from",
                                           "redis-version",
@@ -584,7 +585,7 @@ TEST_CASE("our own configuration file names only what exists, and what decides a
   }
   REQUIRE(std::filesystem::exists(std::string(source) + "/conf/torc.conf"));
   CheckFileLoads(std::string(source) + "/conf/torc.conf",
-                 {"appendonly", "appendfsync", "save", "dbfilename", "slowlog-max-len"});
+                 {"appendfsync", "save", "dbfilename", "slowlog-max-len"});
 }
 
 TEST_CASE("modules that are built in, and their settings, are accepted and told") {

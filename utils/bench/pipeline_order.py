@@ -43,10 +43,11 @@ def measure(name: str, port: int, pids: list[int], options: argparse.Namespace) 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--server", default=ROOT / "build/release/src/torc-server", type=os.path.abspath)
+    parser.add_argument("--server", default=str(ROOT / "build/release/src/torc-server"))
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--requests", type=int, default=400_000)
     options = parser.parse_args()
+    options.server = os.path.abspath(options.server)
     for threads in ("1", "4"):
         server = Server(options.server, "--threads", threads)
         try:

@@ -88,7 +88,8 @@ def fills(ours: str, peer: str) -> None:
     print("| fills ÷ expiries | the peer | one server | cluster | cluster, the key's leader killed |")
     for name in READERS:
         key = ":1:page" if name == "Django" else "page"
-        rule = "pool cache db 1 fill-wait 1000" + (" grace 10" if name.endswith("grace") else " expire-early 50" * (name == "Rails"))
+        words = " grace 10" if name.endswith("grace") else " expire-early 50" * (name == "Rails")
+        rule = "pool cache db 1 fill-wait 1000" + words
         cells = []
         for setup, kills in ((single(peer), False), (single(ours, rule), False), (web_cluster(ours, key, rule), False),
                              (web_cluster(ours, key, rule), True)):

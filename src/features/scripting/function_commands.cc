@@ -11,6 +11,7 @@
 #include "command/cluster/cluster_interface.h"
 #include "command/context.h"
 #include "command/dispatch/dispatcher.h"
+#include "command/key_names.h"
 #include "features/scripting/running_commands.h"
 #include "features/scripting/script_flags.h"
 #include "features/scripting/script_specs.h"
@@ -288,8 +289,9 @@ void ReplyRunning(CommandContext& context, const ScriptRun& run, Argv command) {
   context.reply.Bulk("name");
   context.reply.Bulk(run.identity().name);
   context.reply.Bulk("command");
-  context.reply.Array(command.size());
-  for (const std::string_view word : command) context.reply.Bulk(word);
+  const size_t shown = MaySeeAllKeys(context.session) ? command.size() : 1;
+  context.reply.Array(shown);
+  for (const std::string_view word : std::span(command).first(shown)) context.reply.Bulk(word);
   context.reply.Bulk("duration_ms");
   context.reply.Integer(run.duration_ms());
 }

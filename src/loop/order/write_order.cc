@@ -6,6 +6,7 @@
 #include "command/replication.h"
 #include "command/spec/key_extraction.h"
 #include "engine/shard.h"
+#include "net/event_loop.h"
 
 namespace torc {
 namespace {

@@ -6,9 +6,9 @@
 #include <span>
 
 #include "base/text.h"
+#include "command/key_names.h"
 #include "command/stats/info.h"
 #include "node/coordinator/plan.h"
-#include "command/key_names.h"
 
 namespace torc::cluster {
 namespace {
