@@ -59,6 +59,7 @@ class Names:
         shop, reports = self.shop(), [("SLOWLOG", "GET", 100), ("HOTKEYS", "GET"), ("INFO", "everything")]
         self.assertIn(TOKEN, str(replies(self.admin, *reports)))
         self.assertNotIn(TOKEN, str(replies(shop, *reports)))
+        self.assertRaisesRegex(ReplyError, "NOPERM", shop.call, "CHANGES", "$")
 
 
 class Single(Names, LinkedCase):

@@ -173,7 +173,7 @@ class Entry {
   const uint8_t* raw() const { return reinterpret_cast<const uint8_t*>(this); }
   const uint8_t* value_data() const { return raw() + value_offset(); }
 
-  uint8_t header_[kHeaderBytes];  // reached, like all behind it, through raw()
+  [[maybe_unused]] uint8_t header_[kHeaderBytes];  // reached, like all behind it, through raw()
 };
 static_assert(sizeof(Entry) == Entry::kHeaderBytes);
 

@@ -50,7 +50,8 @@ void SettleTraffic(Session& session) {
 AclVerdict CheckAccess(const Session& session, const Command& command, Argv argv) {
   if (MayDoEverything(session)) return {};
   AclCall call(command, argv, SelectedFor(session));
-  if (command.Is(Fanout::kHotKeys) && !MaySeeAllKeys(session)) return {AclDenial::kCommand};
+  const bool shows_any_key = command.Is(Fanout::kHotKeys) || command.full_name == "changes";
+  if (shows_any_key && !MaySeeAllKeys(session)) return {AclDenial::kCommand};
   return session.user->Check(call);
 }
 
