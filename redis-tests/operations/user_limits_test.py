@@ -79,8 +79,12 @@ class Limits:
         self.assertIn(len(served), range(40, 1000))
         self.assertEqual(int(self.admin.call("GET", "refused")), served[-1])
         self.assertEqual(self.usage("refused")[b"limit-refusals"], 2000 - len(served))
-        link.send(("MULTI",), *[("INCR", "queued")] * 500, ("EXEC",))
-        self.assertIn([outcome(link) for _ in range(502)][-1], ("EXECABORT", "ERR"))
+        # If the first gets in, it runs whole, and spends the allowance of ten seconds.
+        link.send(*[("MULTI",), *[("INCR", "queued")] * 500, ("EXEC",)] * 2)
+        first, second = [outcome(link) for _ in range(2 * 502)][501::502]
+        self.assertIn("EXECABORT", (first, second))
+        committed = sum(isinstance(reply, list) for reply in (first, second))
+        self.assertEqual(int(self.admin.call("GET", "queued") or 0), 500 * committed)
 
     def check_connections(self):
         first, _ = self.user("few", "max-connections=2", count=2)
