@@ -32,11 +32,13 @@ void VictimPicker::NoteInherited(PartitionId partition) {
 }
 
 // By its bytes alone, a large key would lose all its uses within one burst of evictions, however busy it is.
-// A collection cannot be filled again after a miss, as a string can, so it is spared more.
+// A collection cannot be filled again after a miss, as a string can, so its size never counts against it, and
+// each use halves its weight.
 uint64_t VictimPicker::WeightOf(const Entry& entry) const {
   const uint64_t bytes = std::min<uint64_t>(keyspace_->usage().EntryBytes(entry), UINT32_MAX);
-  if (S3Fifo::Uses(entry.clock()) < 2) return bytes;
-  return std::min(bytes, entry.type() == ValueType::kString ? 4 * mean_bytes_ : mean_bytes_);
+  const uint32_t uses = S3Fifo::Uses(entry.clock());
+  if (entry.type() != ValueType::kString) return std::min(bytes, mean_bytes_ >> uses);
+  return uses < 2 ? bytes : std::min(bytes, 4 * mean_bytes_);
 }
 
 uint64_t VictimPicker::Score(EvictionPolicy policy, const SampledKey& key) const {
@@ -222,6 +224,23 @@ Victim VictimPicker::GiveUp(const Victim& victim, double mean_bytes) {
   return victim;
 }
 
+// Among few keys one burst meets the same again and again, before any client can use it. That takes
+// only one use of a collection.
+void VictimPicker::PassOver(const Victim& spared) {
+  constexpr int64_t kBurstMs = 100;
+  Entry& entry = *spared.key.entry;
+  uint32_t clock = entry.clock();
+  if (entry.type() != ValueType::kString) {
+    Passed& last = passed_[spared.hash % passed_.size()];
+    if (last.hash == spared.hash && keyspace_->now().value() - last.at.value() < kBurstMs) {
+      clock = S3Fifo::Used(clock);
+    } else {
+      last = {spared.hash, keyspace_->now()};
+    }
+  }
+  entry.set_clock(keyspace_->pools().s3_fifo().PassOver(clock));
+}
+
 std::optional<Victim> VictimPicker::EndTrial(const VictimScope& scope, PoolId pool,
                                              double mean_bytes) {
   S3Fifo& s3_fifo = keyspace_->pools().s3_fifo();
@@ -234,7 +253,12 @@ std::optional<Victim> VictimPicker::EndTrial(const VictimScope& scope, PoolId po
              static_cast<double>(keyspace_->usage().EntryBytes(*key.entry)) >= mean_bytes / 2) {
     return Victim{key, arrival.hash};
   }
-  key.entry->set_clock(s3_fifo.Establish());
+  // The first burst ends all trials at once, and a busy collection must not come out of it as unused.
+  if (key.entry->type() != ValueType::kString && S3Fifo::Uses(key.entry->clock()) > 0) {
+    PassOver({key, arrival.hash});
+  } else {
+    key.entry->set_clock(s3_fifo.Establish());
+  }
   return std::nullopt;
 }
 
@@ -254,10 +278,11 @@ std::optional<Victim> VictimPicker::PickByS3Fifo(const VictimScope& scope) {
     if (!best) break;
     Entry* const entry = best->key.entry;
     if (S3Fifo::Uses(entry->clock()) == 0) return GiveUp(*best, mean_bytes);
-    entry->set_clock(s3_fifo.PassOver(entry->clock()));
+    PassOver(*best);
     s3_fifo.NoteKept(best->key.db, best->key.partition, best->hash);
   }
-  return std::nullopt;
+  // All that were looked at are in use. One picked at random might be the busiest.
+  return TakeBest(scope);
 }
 
 }  // namespace torc

@@ -81,6 +81,8 @@ class VictimPicker {
   double MeanBytes(const VictimScope& scope) const;
   // What multiplies the age of a key under S3-FIFO.
   uint64_t WeightOf(const Entry& entry) const;
+  // The key has been used, and stays.
+  void PassOver(const Victim& spared);
   std::optional<Victim> PickByS3Fifo(const VictimScope& scope);
   // The pool whose oldest key on trial is due; nothing if the trial has room.
   std::optional<PoolId> PoolOfFullTrial(const VictimScope& scope);
@@ -95,6 +97,11 @@ class VictimPicker {
   // number grows with the last victim's size, up to kSamplesMax: a large write costs more anyway.
   double samples_times_ = 1;
   uint64_t mean_bytes_ = UINT32_MAX;  // of the keys that S3-FIFO last picked from
+  struct Passed {
+    uint64_t hash = 0;
+    UnixMs at;
+  };
+  std::array<Passed, 32> passed_;  // collections that have lost a use lately
   std::vector<std::unique_ptr<Candidates>> candidates_;
   std::vector<UnixMs> inherited_at_;  // by partition
 };
