@@ -4,7 +4,8 @@
 
 const assert = require('node:assert');
 const { test, before, after } = require('node:test');
-const { createClient, createCluster } = require('redis');
+// The node-redis that redis-om is made for, and brings along.
+const { createClient, createCluster } = require(require.resolve('redis', { paths: [require.resolve('redis-om')] }));
 const { Schema, Repository, EntityId } = require('redis-om');
 const { port, lacks } = require('./common.js');
 

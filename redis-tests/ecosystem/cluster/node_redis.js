@@ -47,7 +47,7 @@ async function values(name) {
   const seen = new Set();
   for (const node of cluster.masters) {
     const client = await cluster.nodeClient(node);
-    for await (const key of client.scanIterator({ MATCH: `${name}:*`, COUNT: 50 })) seen.add(key);
+    for await (const keys of client.scanIterator({ MATCH: `${name}:*`, COUNT: 50 })) keys.forEach((key) => seen.add(key));
   }
   assert.equal(seen.size, kCount);
 }
@@ -57,7 +57,8 @@ async function oneSlot(name) {
   assert.deepEqual(await cluster.multi().mSet([a, '1', b, '2']).incr(a).mGet([a, b]).exec(), ['OK', 2, ['2', '2']]);
   const script = "return redis.call('GET', KEYS[1]) + redis.call('GET', KEYS[2])";
   assert.equal(await cluster.eval(script, { keys: [a, b] }), 4);
-  await assert.rejects(cluster.mGet([a, 'another']), /CROSSSLOT/);
+  // The library splits an MGET by slot, but cannot split this.
+  await assert.rejects(cluster.sUnion([a, 'another']), /CROSSSLOT/);
 }
 
 async function subscriptions(name) {
