@@ -72,15 +72,29 @@ class Pools(PoolCase):
         self.until(lambda: not is_refused("SET", "job:x", 1))
         self.assertEqual(link.call("GET", "other"), b"2")
 
-    def test_a_large_tag_that_every_fill_writes_to_is_not_evicted(self):
-        link = self.link(self.start_cluster("maxmemory 32mb", "pool default min 10%", "maxmemory-policy allkeys-s3fifo")[0])
-        pages = [f"{number:040d}:page" for number in range(20_000)]
-        link.call("ZADD", "tag", *(word for page in pages for word in (0, page)))
-        for start in range(0, len(pages), 50):
+    def check_tag_stays(self, link, member_count, fill_count):
+        pages = [f"{number:040d}:page" for number in range(member_count)]
+        for start in range(0, member_count, 10_000):
+            link.call("ZADD", "tag", *(word for page in pages[start:start + 10_000] for word in (0, page)))
+        for start in range(0, fill_count, 50):
             batch = pages[start:start + 50]
             link.call("MGET", *pages[max(start - 300, 0):start + 1])
             link.send(*(command for page in batch for command in (("ZADD", "tag", 0, page), ("SET", page, "v" * 12_000))))
             self.assertEqual([link.read() for _ in range(2 * len(batch))], [0, "OK"] * len(batch))
+        self.assertLess(link.call("DBSIZE"), fill_count)
+
+    def test_a_large_tag_that_every_fill_writes_to_is_not_evicted(self):
+        link = self.link(self.start_cluster("maxmemory 32mb", "pool default min 10%", "maxmemory-policy allkeys-s3fifo")[0])
+        self.check_tag_stays(link, 20_000, 20_000)
+
+    def test_a_busy_key_may_be_larger_than_the_share_of_its_node(self):
+        self.check_tag_stays(self.link(self.start_cluster("maxmemory 48mb", "maxmemory-policy allkeys-s3fifo")[0]), 140_000, 4000)
+
+    def test_a_busy_key_may_be_larger_than_the_share_of_its_thread(self):
+        for lines in (("maxmemory 32mb",), ("maxmemory 32mb", "pool default min 10%"), ("pool default max 24mb",)):
+            with self.subTest(lines=lines):
+                node = self.single("threads 4", "maxmemory-policy allkeys-s3fifo", *lines)
+                self.check_tag_stays(self.link(node.port), 140_000, 4000)
 
     def test_a_full_pool_refuses_only_its_own_writes(self):
         rule = "pool jobs prefix job: max 1mb"

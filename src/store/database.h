@@ -109,6 +109,7 @@ struct PartitionTable : EntryTable {
   size_t parts_deadline_count = 0;          // of entries whose parts may have deadlines
   std::shared_ptr<TableObserver> observer;  // null: none. It moves with the table
   FiguresByType by_type;
+  size_t outsized_bytes = 0;  // part of data_bytes: the OutsizedPart of each value
   std::unique_ptr<PoolCensus, DropPoolCensus> census;  // null: there are no pools
 };
 

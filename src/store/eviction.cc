@@ -21,6 +21,20 @@ bool ListsMore(KeyspacePools& pools) {
   return true;
 }
 
+// Frees a little of what was flushed or dropped, if there is any. That comes before any key.
+bool ReclaimsGarbage(Keyspace* keyspace) {
+  constexpr size_t kReclaimEntries = 64;
+  if (!keyspace->graveyard().has_garbage()) return false;
+  keyspace->graveyard().Reclaim(kReclaimEntries);
+  return true;
+}
+
+// Of several shards none gives much more than a quarter of its keys before they are compared again:
+// one large reply can exceed all that a shard has. With a tier no key is lost by that.
+size_t WeightLeftBySlice(const Eviction& eviction) {
+  return eviction.can_spill() ? 0 : eviction.Weigh() / 4 * 3;
+}
+
 }  // namespace
 
 // Redis's scale: up to 10 in steps of 50 microseconds, then 15 % more for each step.
@@ -41,6 +55,7 @@ void Eviction::NoteExceeded(bool exceeded) {
   const int64_t now_ns = clock_->MonoNs();
   if (!exceeded) stats_.exceeded_ns += now_ns - exceeded_since_ns_;
   exceeded_since_ns_ = exceeded ? std::max<int64_t>(now_ns, 1) : 0;
+  exceeded_with_bytes_ = RationedBytes();
 }
 
 Eviction::Outcome Eviction::MakeRoom(size_t wanted_bytes) {
@@ -93,10 +108,14 @@ bool Eviction::IsFullOfBuffers() const {
   if (!may_make_room()) return Work(wanted_bytes);
   const size_t excess = budget_->ExcessBytes(wanted_bytes);
   const size_t own_bytes = Weigh();
-  // Another's help comes later: until then only so much may be taken beyond the limit.
-  const bool can_wait = excess <= kLentBytesMax;
-  const bool asked = peers_->AskFattest(excess, own_bytes, false) == Asked::kWill;
-  if (asked && can_wait) return Outcome::kBehind;
+  if (peers_->AskFattest(excess, own_bytes, false) == Asked::kWill) {
+    // Its help comes later: until then only so much may be taken beyond the limit.
+    if (excess <= kLentBytesMax) return Outcome::kBehind;
+    // Buffers do not count for that, or the shard of a busy client would lose all of its keys to them.
+    NoteExceeded(true);
+    const size_t stored_bytes = RationedBytes() - std::min(RationedBytes(), exceeded_with_bytes_);
+    if (!can_spill() && stored_bytes + wanted_bytes <= kLentBytesMax) return Outcome::kBehind;
+  }
   const Outcome outcome = Work(wanted_bytes);
   if (outcome != Outcome::kFull) return outcome;
   // Where every key may go, a shard that gave nothing now will be asked again.
@@ -107,14 +126,13 @@ bool Eviction::IsFullOfBuffers() const {
 
 Eviction::Outcome Eviction::MeetRation() {
   constexpr int kEvictionsPerLook = 8;
-  constexpr size_t kReclaimEntries = 64;
   const auto is_above = [this] { return RationedBytes() > ration_->key_bytes_max; };
   if (!ration_.has_value() || !is_above() || suspended_ || !may_evict()) return Outcome::kFits;
   int64_t begin_ns = 0;  // most writes evict a key or two
   while (true) {
     const size_t before = RationedBytes();
     for (int i = 0; i < kEvictionsPerLook && is_above(); ++i) {
-      if (keyspace_->graveyard().has_garbage()) keyspace_->graveyard().Reclaim(kReclaimEntries);
+      if (ReclaimsGarbage(keyspace_) && !is_above()) break;
       is_sparing_ = spares_ != nullptr;
       const bool has_any = others_ == nullptr ? EvictOne() : EvictEither();
       is_sparing_ = false;
@@ -145,10 +163,11 @@ bool Eviction::Shed(size_t bytes) {
   if (keyspace_->tier() == nullptr && (suspended_ || !may_evict())) return false;
   const int64_t target = budget_->staying_bytes() - static_cast<int64_t>(bytes);
   constexpr int kEvictionsMax = 1000;  // a slice: who asked asks again
+  const size_t weight_min = WeightLeftBySlice(*this);
   int evictions = 0;
   Outcome outcome = Outcome::kFits;
-  while (budget_->staying_bytes() > target && evictions < kEvictionsMax) {
-    outcome = FreeOne();
+  while (budget_->staying_bytes() > target && evictions < kEvictionsMax && Weigh() >= weight_min) {
+    outcome = ReclaimsGarbage(keyspace_) ? Outcome::kFits : FreeOne();
     if (outcome != Outcome::kFits) break;
     ++evictions;
   }
@@ -164,8 +183,9 @@ bool Eviction::Shed(size_t bytes) {
 size_t Eviction::Weigh() const {
   if (keyspace_->tier() == nullptr) {
     const KeyspacePools& pools = keyspace_->pools();
-    if (!pools.active() || !pools.is_counted()) return RationedBytes();
-    return pool_limits_.GivableBytes() + (others_ == nullptr ? 0 : others_->bytes());
+    if (!pools.active() || !pools.is_counted())
+      return RationedBytes() - keyspace_->usage().outsized_bytes();
+    return pool_limits_.Weight() + (others_ == nullptr ? 0 : others_->bytes());
   }
   // With a tier a shard also makes room by spilling its copies, and available keys.
   const Keyspace* const twin = keyspace_->partitions().twin();
@@ -183,12 +203,15 @@ Eviction::Outcome Eviction::Work(size_t wanted_bytes) {
 
 Eviction::Outcome Eviction::WorkSlice(size_t wanted_bytes, int64_t begin_ns) {
   constexpr int kEvictionsPerLook = 8;
-  constexpr size_t kReclaimEntries = 64;
   const int64_t slice_ns = SliceNs();
+  const size_t weight_min = peers_ == nullptr ? 0 : WeightLeftBySlice(*this);
   for (int round = 1; budget_->ExcessBytes(wanted_bytes) > 0; ++round) {
-    if (keyspace_->graveyard().has_garbage()) {
-      keyspace_->graveyard().Reclaim(kReclaimEntries);
-    } else if (const Outcome outcome = FreeOne(); outcome != Outcome::kFits) {
+    if (round > 1 && weight_min > 0 && Weigh() < weight_min) {
+      NoteWeight();
+      break;
+    }
+    const Outcome outcome = ReclaimsGarbage(keyspace_) ? Outcome::kFits : FreeOne();
+    if (outcome != Outcome::kFits) {
       NoteExceeded(true);
       return outcome;
     }
@@ -293,8 +316,9 @@ bool Eviction::FreeOneOf(PoolId pool) {
     const auto fair_bytes = own.ceiling_bytes / static_cast<int64_t>(tier->shared().shard_count());
     return tier->spiller().SpillOneOf(pool, fair_bytes) == Spiller::Freed::kOne;
   }
-  const double fair_bytes = static_cast<double>(own.ceiling_bytes) * fair_share_;
-  if (static_cast<double>(own.own.bytes) > fair_bytes) return EvictOneOf(pool);
+  const int64_t shared_bytes = own.ceiling_bytes - keyspace_->pools().TotalOf(pool).outsized_bytes;
+  const double fair_bytes = static_cast<double>(std::max<int64_t>(shared_bytes, 0)) * fair_share_;
+  if (static_cast<double>(own.own.weighed_bytes()) > fair_bytes) return EvictOneOf(pool);
   if (suspended_ || others_ == nullptr || others_->bytes() == 0) return false;
   taken_from_ = pool;
   const bool has_evicted = others_->Evict(0);

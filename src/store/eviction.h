@@ -12,7 +12,7 @@
 // With a disk tier the victim goes to disk instead (tier/spiller.h).
 //
 // With several shards the one with the most to give evicts: one that has much less, or nothing that
-// may go, asks it to, and goes on meanwhile.
+// may go, asks it to, and goes on meanwhile. They are compared by weight (pool/pool_limits.h).
 
 #include <atomic>
 #include <cstddef>
@@ -163,7 +163,7 @@ class Eviction {
   bool is_suspended() const { return suspended_; }
 
   // --- For the disk tier
-  // Bytes of the shard's keys in memory, with its copies; without a tier, as far as their pools can give.
+  // Bytes of the shard's keys in memory, with its copies; without a tier, their weight (PoolLimits).
   size_t Weigh() const;
   // After kLater: whether there is a tier and the excess is so recent that buffers may be its cause.
   bool ExpectsRoom() const;
@@ -229,6 +229,7 @@ class Eviction {
   bool behind_ = false;
   bool suspended_ = false;
   int64_t exceeded_since_ns_ = 0;
+  size_t exceeded_with_bytes_ = 0;  // RationedBytes at that time
   EvictionStats stats_;
 };
 

@@ -2,6 +2,7 @@
 
 // A keyspace's statistics, for INFO, MEMORY STATS and CONFIG RESETSTAT.
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -40,6 +41,14 @@ struct TypeFigures {
   size_t value_bytes = 0;
 };
 using FiguresByType = std::array<TypeFigures, kValueTypeCount>;
+
+// What a value has beyond 64 KB; negative for a negative size. Such bytes do not count where shards
+// are compared to see who evicts. Otherwise one large key would cost its shard all other keys, and
+// then go itself, however busy it is and however many idle keys the other shards have.
+constexpr int64_t OutsizedPart(int64_t value_bytes) {
+  constexpr int64_t kWeighedBytesMax = 64 << 10;
+  return value_bytes - std::clamp(value_bytes, -kWeighedBytesMax, kWeighedBytesMax);
+}
 
 // Adds type by type: for sums over databases and shards.
 void AddFigures(const FiguresByType& from, FiguresByType* to);

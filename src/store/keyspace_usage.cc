@@ -73,8 +73,13 @@ void KeyspaceUsage::CountOut(Database& database, PartitionTable& table, const En
 void KeyspaceUsage::AddValueBytes(PartitionTable& table, const Entry& entry, size_t bytes) {
   table.by_type[static_cast<size_t>(entry.type())].value_bytes += bytes;
   data_bytes_ += bytes;
+  const int64_t outsized = OutsizedPart(static_cast<int64_t>(bytes));
+  if (outsized != 0) [[unlikely]] {
+    table.outsized_bytes += static_cast<size_t>(outsized);
+    outsized_bytes_ += static_cast<size_t>(outsized);
+  }
   if (table.census != nullptr) [[unlikely]]
-    table.census->Count(entry, {.bytes = static_cast<int64_t>(bytes)});
+    table.census->Count(entry, {.bytes = static_cast<int64_t>(bytes), .outsized_bytes = outsized});
 }
 
 [[gnu::noinline]] void KeyspaceUsage::NoteWriting(DbIndex db, PartitionId partition,

@@ -28,6 +28,8 @@ class KeyspaceUsage {
   // not yet freed. Figures: the counts of one database, by type. Both are exact between commands.
   size_t data_bytes() const { return data_bytes_; }
   FiguresByType Figures(DbIndex db) const;
+  // Part of data_bytes: the OutsizedPart of each value.
+  size_t outsized_bytes() const { return outsized_bytes_; }
   // Like Figures, but recomputed from every entry. For tests.
   FiguresByType CountFigures(DbIndex db) const;
   // Counts the bytes of the values written since the last call, whose sizes are now final. Call it
@@ -43,10 +45,17 @@ class KeyspaceUsage {
   void CountOut(Database& database, PartitionTable& table, const Entry& entry);
   void CountIn(Database& database, PartitionTable& table, const Entry& entry);
   void NoteWriting(DbIndex db, PartitionId partition, const Entry& entry);
+  // `bytes`: of the whole value, or their negative.
   void AddValueBytes(PartitionTable& table, const Entry& entry, size_t bytes);
   // These add or subtract the bytes of a whole table.
-  void CountIn(const PartitionTable& table) { data_bytes_ += table.data_bytes(); }
-  void CountOut(const PartitionTable& table) { data_bytes_ -= table.data_bytes(); }
+  void CountIn(const PartitionTable& table) {
+    data_bytes_ += table.data_bytes();
+    outsized_bytes_ += table.outsized_bytes;
+  }
+  void CountOut(const PartitionTable& table) {
+    data_bytes_ -= table.data_bytes();
+    outsized_bytes_ -= table.outsized_bytes;
+  }
   // Registers a new entry whose boxed value is yet to be filled in.
   void NoteNew(PartitionTable* table, const Entry* entry) { writing_.push_back({table, entry}); }
   bool is_writing() const { return !writing_.empty(); }
@@ -65,6 +74,7 @@ class KeyspaceUsage {
   Keyspace* keyspace_;
   std::vector<Writing> writing_;
   size_t data_bytes_ = 0;
+  size_t outsized_bytes_ = 0;
 };
 
 }  // namespace torc

@@ -14,6 +14,10 @@ bool IsKept(const SampledKey& key) {
   return key.entry->key() == kFlushKey;
 }
 
+bool IsUsedCollection(const Entry& entry) {
+  return entry.type() != ValueType::kString && S3Fifo::Uses(entry.clock()) > 0;
+}
+
 // Draws one of the pools in proportion to its weight. Their sum is `total`, above 0.
 template <typename Weight>
 PoolId DrawPool(std::span<const PoolId> pools, int64_t total, Rng& rng, const Weight& weight) {
@@ -254,7 +258,7 @@ std::optional<Victim> VictimPicker::EndTrial(const VictimScope& scope, PoolId po
     return Victim{key, arrival.hash};
   }
   // The first burst ends all trials at once, and a busy collection must not come out of it as unused.
-  if (key.entry->type() != ValueType::kString && S3Fifo::Uses(key.entry->clock()) > 0) {
+  if (IsUsedCollection(*key.entry)) {
     PassOver({key, arrival.hash});
   } else {
     key.entry->set_clock(s3_fifo.Establish());
@@ -281,8 +285,14 @@ std::optional<Victim> VictimPicker::PickByS3Fifo(const VictimScope& scope) {
     PassOver(*best);
     s3_fifo.NoteKept(best->key.db, best->key.partition, best->hash);
   }
-  // All that were looked at are in use. One picked at random might be the busiest.
-  return TakeBest(scope);
+  // All that were looked at are in use. One picked at random might be the busiest, and a collection
+  // cannot be filled again after a miss. So a used one goes only if samples find little else.
+  std::optional<Victim> best = TakeBest(scope);
+  for (int round = 0; round < kRoundsMax && best && IsUsedCollection(*best->key.entry); ++round) {
+    PassOver(*best);
+    best = TakeBest(scope);
+  }
+  return best;
 }
 
 }  // namespace torc

@@ -245,6 +245,19 @@ TEST_CASE("of several shards the one with much more to give evicts") {
   f.eviction().set_peers(nullptr);
 }
 
+TEST_CASE("an excess of buffers costs one of several shards only a part of its keys") {
+  EvictionFixture f(EvictionPolicy::kAllkeysLru);
+  FakePeers peers;
+  f.eviction().set_peers(&peers);
+  for (int i = 0; i < 10'000; ++i) f.Put(i);
+  peers.fattest_bytes = f.eviction().Weigh();
+  f.budget().set_limit_bytes(1);
+  for (int i = 0; i < 1000; ++i) REQUIRE(f.eviction().MakeRoom(0) == Eviction::Outcome::kBehind);
+  CHECK(f.key_count() < 5000);
+  CHECK(f.key_count() > 3500);
+  f.eviction().set_peers(nullptr);
+}
+
 TEST_CASE("a shard with nothing that may go is full only if no other can give") {
   EvictionFixture f(EvictionPolicy::kVolatileLru);
   FakePeers peers;

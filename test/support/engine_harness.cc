@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/config_words.h"
+#include "ds/partition_set.h"
 #include "engine/reply_tree.h"
 #include "support/reply_text.h"
 
@@ -162,6 +163,15 @@ void CheckFigures(const Keyspace& keyspace) {
       CHECK(kept[i].key_count == counted[i].key_count);
       CHECK(kept[i].entry_bytes == counted[i].entry_bytes);
       CHECK(kept[i].value_bytes == counted[i].value_bytes);
+    }
+    for (const PartitionId partition : PartitionSet::All(keyspace.options().partition_count)) {
+      const PartitionTable* const table = keyspace.TableOf(db, partition);
+      int64_t outsized_bytes = 0;
+      table->ForEach([&](const Entry* entry) {
+        const size_t value_bytes = keyspace.ops(*entry).outside_bytes(*entry);
+        outsized_bytes += OutsizedPart(static_cast<int64_t>(value_bytes));
+      });
+      CHECK(table->outsized_bytes == outsized_bytes);
     }
   }
 }

@@ -40,11 +40,6 @@ bool IsStaleCopy(const Replica& replica) {
          (state.IsStale() || (state.IsVoter() && !state.has_caught_up));
 }
 
-uint64_t GivableBytesOf(const SharedNodeState& state, size_t partition) {
-  const uint64_t bytes = state.partition_bytes[partition];
-  return bytes - std::min<uint64_t>(bytes, state.protected_bytes[partition]);
-}
-
 }  // namespace
 
 size_t LogMemoryBound(const LiveSettings& settings) {
@@ -122,7 +117,7 @@ void MemoryKeeper::OnRoom(NodeId from, int64_t room_bytes) {
   for (size_t i = 0; i < parts_.trackers.size(); ++i) {
     if (!parts_.trackers[i].leading()) continue;
     Holding& holding = served[parts_.trackers[i].shard()];
-    holding.bytes += GivableBytesOf(*parts_.shared_state, i);
+    holding.bytes += parts_.shared_state->partition_weights[i];
     ++holding.partition_count;
   }
   const std::vector<int64_t> shares = ShareOutRoom(served, room_bytes);
@@ -284,7 +279,7 @@ std::map<NodeId, Holding> MemoryKeeper::HoldingsByLeader() const {
   for (const auto& [group, replica] : parts_.groups->replicas()) {
     if (group == kTopologyGroup || IsWitness(*replica) || !replica->primary().has_value()) continue;
     Holding& holding = by_primary[replica->primary()->node];
-    holding.bytes += GivableBytesOf(*parts_.shared_state, group.value());
+    holding.bytes += parts_.shared_state->partition_weights[group.value()];
     ++holding.partition_count;
   }
   return by_primary;

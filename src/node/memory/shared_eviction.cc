@@ -94,16 +94,16 @@ void SharedEviction::Weigh(const Dataset& dataset, MonoUs now) {
     const PartitionId partition(static_cast<uint16_t>(i));
     if (&dataset.Owner(partition) != served_) continue;
     size_t bytes = 0;
-    size_t protected_bytes = 0;
+    size_t weight = 0;
     const auto add = [&](const PartitionTable& table) {
       bytes += table.data_bytes();
-      protected_bytes += eviction_->pool_limits().ProtectedBytes(table);
+      weight += eviction_->pool_limits().WeightOf(table);
     };
     for (const DbIndex db : served) add(*served_->TableOf(db, partition));
     for (const DbIndex db : copied) add(*copies_->TableOf(db, partition));
-    shared_state_->protected_bytes[i].store(protected_bytes, std::memory_order_relaxed);
-    shared_state_->partition_bytes[i].store(bytes + available_->EvictableBytesOf(partition),
-                                            std::memory_order_relaxed);
+    const size_t available_bytes = available_->EvictableBytesOf(partition);
+    shared_state_->partition_weights[i].store(weight + available_bytes, std::memory_order_relaxed);
+    shared_state_->partition_bytes[i].store(bytes + available_bytes, std::memory_order_relaxed);
     garbage -= std::min(garbage, bytes);
   }
   const auto frees = [this](const Keyspace* keyspace) {

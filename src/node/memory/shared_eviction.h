@@ -23,7 +23,7 @@ class ShardAvailable;
 
 // Partitions that are evicted together: those of one leader on a node, or of one shard.
 struct Holding {
-  uint64_t bytes = 0;
+  uint64_t bytes = 0;  // their weight (PoolLimits::WeightOf)
   uint64_t partition_count = 0;
 };
 // Returns by how much each holding may grow; negative: must shrink. A shortfall is taken from the

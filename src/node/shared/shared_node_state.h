@@ -61,7 +61,7 @@ class SharedNodeState {
   explicit SharedNodeState(size_t partition_count)
       : is_down(partition_count),
         partition_bytes(partition_count),
-        protected_bytes(partition_count),
+        partition_weights(partition_count),
         changes(partition_count),
         copy_faults(partition_count),
         former_leads(partition_count),
@@ -112,12 +112,12 @@ class SharedNodeState {
   Posted<std::shared_ptr<const ClusterHealth>> health;
   // By partition: it has had no leader for cluster-failover-wait, so no command waits for one.
   std::vector<std::atomic<bool>> is_down;
-  std::vector<std::atomic<uint64_t>> partition_bytes;  // set by the shards if they may evict
-  std::vector<std::atomic<uint64_t>> protected_bytes;  // the part of those that pools do not give
-  std::atomic<uint64_t> data_bytes = 0;                // likewise: their sum, but more recent
-  std::atomic<uint64_t> garbage_bytes = 0;             // part of that: dropped, not yet freed
-  std::atomic<uint64_t> checkpoint_backlog_bytes = 0;  // set by the first shard
-  std::atomic<bool> may_cancel_checkpoint = false;     // likewise; its data counts as garbage
+  std::vector<std::atomic<uint64_t>> partition_bytes;    // set by the shards if they may evict
+  std::vector<std::atomic<uint64_t>> partition_weights;  // likewise (PoolLimits::WeightOf)
+  std::atomic<uint64_t> data_bytes = 0;                  // the sum of partition_bytes, more recent
+  std::atomic<uint64_t> garbage_bytes = 0;               // part of that: dropped, not yet freed
+  std::atomic<uint64_t> checkpoint_backlog_bytes = 0;    // set by the first shard
+  std::atomic<bool> may_cancel_checkpoint = false;       // likewise; its data counts as garbage
   std::atomic<bool> rations_keys = false;  // eviction follows kRoom alone, not maxmemory
   SharedWindow window;
   // Writes of available keys have their own: `window` stays full while strong ones lack a majority.

@@ -216,6 +216,8 @@ void KeyspacePools::Publish(PoolId id) {
   PoolLayout::Total& total = table_->layout()->totals[id];
   total.bytes.fetch_add(pool.own.bytes - pool.published.bytes, std::memory_order_relaxed);
   total.expiries.fetch_add(pool.own.expiries - pool.published.expiries, std::memory_order_relaxed);
+  if (const int64_t change = pool.own.outsized_bytes - pool.published.outsized_bytes; change != 0)
+    total.outsized_bytes.fetch_add(change, std::memory_order_relaxed);
   pool.published = pool.own;
 }
 
@@ -225,7 +227,9 @@ PoolUsage KeyspacePools::TotalOf(PoolId id) const {
   return {
       .expiries = total.expiries.load(std::memory_order_relaxed) + pool.own.expiries -
                   pool.published.expiries,
-      .bytes = total.bytes.load(std::memory_order_relaxed) + pool.own.bytes - pool.published.bytes};
+      .bytes = total.bytes.load(std::memory_order_relaxed) + pool.own.bytes - pool.published.bytes,
+      .outsized_bytes = total.outsized_bytes.load(std::memory_order_relaxed) +
+                        pool.own.outsized_bytes - pool.published.outsized_bytes};
 }
 
 void KeyspacePools::NoteArrival(const PoolCensus& census, PoolId id, const Entry& entry) {
@@ -248,7 +252,8 @@ size_t KeyspacePools::CountSomeOf(PartitionTable& table, size_t entries_max) {
       if (!is_all_new && keyspace_->HashOf(entry->key()) < census.counted_below) return;
       const size_t outside = entry->boxed() ? keyspace_->ops(*entry).outside_bytes(*entry) : 0;
       const PoolUsage usage{1, entry->has_expiry() ? 1 : 0,
-                            static_cast<int64_t>(entry->allocated_bytes() + outside)};
+                            static_cast<int64_t>(entry->allocated_bytes() + outside),
+                            OutsizedPart(static_cast<int64_t>(outside))};
       const PoolId id = IdOf(census.db, entry->key());
       if (id >= census.by_pool.size()) census.by_pool.resize(id + size_t{1});
       census.by_pool[id].Add(usage);

@@ -86,23 +86,30 @@ double PoolLimits::GivableBytesOf(PoolId pool, const PoolUsage& usage, Purpose p
   return bytes * static_cast<double>(total - floor) / static_cast<double>(total);
 }
 
-size_t PoolLimits::ProtectedBytes(const PartitionTable& table) const {
+double PoolLimits::WeightOf(PoolId pool, const PoolUsage& usage) const {
+  const PoolUsage weighed{usage.keys, usage.expiries, usage.weighed_bytes()};
+  return GivableBytesOf(pool, weighed, Purpose::kEviction);
+}
+
+size_t PoolLimits::WeightOf(const PartitionTable& table) const {
   const KeyspacePools& pools = keyspace_->pools();
+  const size_t all_bytes = table.data_bytes() - table.outsized_bytes;
   if (!pools.active() || table.census == nullptr || table.census->layout != pools.table().layout())
-    return 0;
-  double bytes = 0;
+    return all_bytes;
+  // The census may be incomplete, and keys that it lacks count in full.
+  auto bytes = static_cast<double>(all_bytes);
   for (PoolId pool = 0; pool < static_cast<PoolId>(table.census->by_pool.size()); ++pool) {
     const PoolUsage& usage = table.census->by_pool[pool];
-    bytes += static_cast<double>(usage.bytes) - GivableBytesOf(pool, usage, Purpose::kEviction);
+    bytes -= static_cast<double>(usage.weighed_bytes()) - WeightOf(pool, usage);
   }
   return static_cast<size_t>(std::max(bytes, 0.0));
 }
 
-size_t PoolLimits::GivableBytes() const {
+size_t PoolLimits::Weight() const {
   const std::span<const KeyspacePools::Pool> pools = keyspace_->pools().all();
   double bytes = 0;
   for (PoolId pool = 0; pool < static_cast<PoolId>(pools.size()); ++pool)
-    bytes += GivableBytesOf(pool, pools[pool].own, Purpose::kEviction);
+    bytes += WeightOf(pool, pools[pool].own);
   return static_cast<size_t>(bytes);
 }
 

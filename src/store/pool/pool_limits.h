@@ -35,8 +35,9 @@ class PoolLimits {
   // The pools that have one.
   std::span<const PoolId> bounded() const { return bounded_; }
 
-  // The bytes of a table, of this keyspace or its twin, that pools keep from eviction.
-  size_t ProtectedBytes(const PartitionTable& table) const;
+  // The weight of a table of this keyspace or its twin: the bytes that may be evicted, but for the
+  // OutsizedPart of each value.
+  size_t WeightOf(const PartitionTable& table) const;
 
   // --- These need rules.
 
@@ -53,8 +54,8 @@ class PoolLimits {
   bool MayGive(PoolId pool, const Entry& entry) const;
   // Whether that holds for every key.
   bool MayAllGive() const;
-  // The bytes of the keyspace of which that holds.
-  size_t GivableBytes() const;
+  // The weight of the whole keyspace.
+  size_t Weight() const;
 
   // For the disk tier any key may leave memory, and pools rank them as their policies would.
   enum class Purpose : bool { kEviction, kSpill };
@@ -67,6 +68,7 @@ class PoolLimits {
     return purpose == Purpose::kSpill ? OverAllKeys(PolicyOf(pool)) : PolicyOf(pool);
   }
   double GivableBytesOf(PoolId pool, const PoolUsage& usage, Purpose purpose) const;
+  double WeightOf(PoolId pool, const PoolUsage& usage) const;
   // What is left of maxmemory for keys that are never evicted, once all floors are kept free.
   std::optional<int64_t> UnpromisedBytes() const;
 

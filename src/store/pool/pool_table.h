@@ -19,14 +19,17 @@ namespace torc {
 // What one pool has in memory.
 struct PoolUsage {
   int64_t keys = 0;
-  int64_t expiries = 0;  // keys with a deadline
-  int64_t bytes = 0;     // as KeyspaceUsage counts them
+  int64_t expiries = 0;        // keys with a deadline
+  int64_t bytes = 0;           // as KeyspaceUsage counts them
+  int64_t outsized_bytes = 0;  // part of bytes: the OutsizedPart of each value
 
   void Add(const PoolUsage& other, int64_t times = 1) {
     keys += times * other.keys;
     expiries += times * other.expiries;
     bytes += times * other.bytes;
+    outsized_bytes += times * other.outsized_bytes;
   }
+  int64_t weighed_bytes() const { return bytes - outsized_bytes; }
   int64_t KeysIn(KeyScope scope) const { return scope == KeyScope::kAll ? keys : expiries; }
   bool operator==(const PoolUsage&) const = default;
 };
@@ -40,6 +43,7 @@ struct PoolLayout {
   struct alignas(64) Total {
     std::atomic<int64_t> bytes = 0;
     std::atomic<int64_t> expiries = 0;
+    std::atomic<int64_t> outsized_bytes = 0;
   };
 
   explicit PoolLayout(std::span<const PoolRule> rules);

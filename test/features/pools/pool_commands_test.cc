@@ -184,9 +184,11 @@ TEST_CASE("what pools count is what a walk over all keys finds, while rules and 
     std::vector<PoolUsage> walked(keyspace.pools().all().size());
     for (const DbIndex db : keyspace.NonEmptyDatabases()) {
       keyspace.ForEach(db, [&](const Entry& entry) {
-        const size_t bytes = entry.allocated_bytes() + keyspace.ops(entry).outside_bytes(entry);
+        const size_t value_bytes = keyspace.ops(entry).outside_bytes(entry);
+        const size_t bytes = entry.allocated_bytes() + value_bytes;
         walked[keyspace.pools().IdOf(db, entry.key())].Add(
-            {1, entry.has_expiry() ? 1 : 0, static_cast<int64_t>(bytes)});
+            {1, entry.has_expiry() ? 1 : 0, static_cast<int64_t>(bytes),
+             OutsizedPart(static_cast<int64_t>(value_bytes))});
       });
     }
     const std::vector<PoolFigures> counted = FiguresOfPools(engine.shard().services());
