@@ -65,28 +65,19 @@ void UnappliedKeys::OnLogged(const ToShard& message) {
     effect.db == kSystemDb ? FollowRecords(unit_.Args(effect), &of)
                            : AddKeysOf(unit_.Args(effect), &hashes_);
   }
-  for (uint64_t hash : hashes_) {
-    if (of.logged.size() >= kKeysMax) hash = kEveryKey;
-    auto logged = std::ranges::find(of.logged, hash, &Logged::hash);
-    if (logged == of.logged.end()) logged = of.logged.insert(logged, {hash, {}});
-    logged->index = message.index;
-  }
+  for (const uint64_t hash : hashes_) of.logged.Add(hash, message.index.value());
 }
 
 void UnappliedKeys::OnApply(const ToShard& message, KeyAges* ages, MonoUs now) {
-  std::erase_if(partitions_[message.partition.value()].logged, [&](const Logged& logged) {
-    if (logged.index > message.index) return false;
-    logged.hash == kEveryKey ? ages->NotePartition(message.partition, now)
-                             : ages->NoteKey(logged.hash, now);
-    return true;
+  partitions_[message.partition.value()].logged.DropUpTo(message.index.value(), [&](uint64_t hash) {
+    hash == kEveryKey ? ages->NotePartition(message.partition, now) : ages->NoteKey(hash, now);
   });
 }
 
 bool UnappliedKeys::MayHave(const KeyRef& key) const {
   const OfPartition& of = partitions_[key.partition.value()];
   const auto covers = [&](uint64_t hash) { return hash == key.hash || hash == kEveryKey; };
-  return (std::ranges::any_of(of.logged, covers, &Logged::hash) &&
-          !IsPlanted(DriverBug::kUnappliedKeyRead)) ||
+  return (of.logged.MayHave(key.hash) && !IsPlanted(DriverBug::kUnappliedKeyRead)) ||
          std::ranges::any_of(of.intents, [&](const Intent& intent) {
            return std::ranges::any_of(intent.hashes, covers);
          });

@@ -10,6 +10,7 @@
 
 #include "command/spec/command_registry.h"
 #include "node/reads/key_ages.h"
+#include "node/shard/pending_keys.h"
 #include "node/shared/shard_link.h"
 #include "node/wire/unit_codec.h"
 #include "store/keyspace.h"
@@ -39,21 +40,16 @@ class UnappliedKeys {
   bool MayHave(const KeyRef& key) const;
 
  private:
-  // Stands for all keys of the partition: after a flush, or where there are too many to search.
-  static constexpr uint64_t kEveryKey = 0;
-  static constexpr size_t kKeysMax = 64;
+  static constexpr uint64_t kEveryKey = PendingKeys::kEveryKey;
+  static constexpr size_t kKeysMax = PendingKeys::kKeysOfChangeMax;
   using Hashes = std::vector<uint64_t>;
-  struct Logged {
-    uint64_t hash;
-    LogIndex index;  // of the last entry that changes the key
-  };
   struct Intent {
     std::string record_key;
     Hashes hashes;
   };
   struct OfPartition {
     uint64_t last_notice = 0;
-    std::vector<Logged> logged;  // no hash twice
+    PendingKeys logged;  // by log index
     std::vector<Intent> intents;
   };
 

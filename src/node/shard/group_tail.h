@@ -3,6 +3,7 @@
 // A partition's uncommitted tail on its shard: units that were executed but may still be discarded,
 // each with its undo images, and the replies that wait for them.
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -10,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "node/shard/pending_keys.h"
 #include "node/shared/shard_link.h"
 #include "node/shared/write_window.h"
 #include "store/keyspace.h"
@@ -56,6 +58,9 @@ class GroupTail {
       keyspace->undo().Forget(std::move(units_[count].images));
     }
     units_.erase(units_.begin(), units_.begin() + static_cast<ptrdiff_t>(count));
+    if (listed_count_ == 0) return;
+    listed_count_ -= std::min(listed_count_, count);
+    keys_.DropUpTo(number, [](uint64_t /*hash*/) {});
   }
   // Undoes all units after `number`, newest first.
   void UndoAfter(UnitNumber number, Keyspace* keyspace) {
@@ -64,23 +69,16 @@ class GroupTail {
       LeaveWindow(&units_.back());
       keyspace->undo().Undo(std::move(units_.back().images));
     }
+    keys_ = {};
+    listed_count_ = 0;
   }
   void ReleaseRoom() {
     cluster::ReleaseRoom(&units_);
+    if (keys_.empty()) keys_ = {};
     for (auto* list : {&unit_waits_, &all_waits_, &read_waits_}) cluster::ReleaseRoom(list);
   }
-  // Whether a unit may have changed the key, in any database. A long tail is not searched.
-  bool MayHaveChanged(std::string_view key) const {
-    constexpr size_t kSearchedImagesMax = 256;
-    size_t searched = 0;
-    for (const Unit& unit : units_) {
-      for (const UndoImage& image : unit.images) {
-        if (++searched > kSearchedImagesMax || image.is_of_table() || image.key_text() == key)
-          return true;
-      }
-    }
-    return false;
-  }
+  // Whether a unit may have changed the key, in any database.
+  bool MayHaveChanged(std::string_view key) const { return !empty() && IsListed(key); }
   // Visits the undo images of the units up to `number`.
   template <typename Visit>
   void ForEachImage(UnitNumber number, const Visit& visit) const {
@@ -134,6 +132,7 @@ class GroupTail {
     UnitNumber number;
     GroupWait wait;
   };
+  bool IsListed(std::string_view key) const;
   void LeaveWindow(Unit* unit) {
     if (unit->written_bytes > 0) window_->Remove(std::exchange(unit->written_bytes, 0));
   }
@@ -148,7 +147,11 @@ class GroupTail {
 
   MemoryBudget* budget_ = nullptr;
   WriteWindow* window_ = nullptr;
-  std::vector<Unit> units_;          // ascending
+  std::vector<Unit> units_;  // ascending
+  // The keys of the first listed_count_ units. They are listed when a read asks, so that writes alone
+  // pay nothing.
+  mutable PendingKeys keys_;
+  mutable size_t listed_count_ = 0;
   std::vector<Waiting> unit_waits_;  // ascending
   std::vector<Waiting> all_waits_;   // ascending
   std::vector<Waiting> read_waits_;  // ascending
