@@ -328,6 +328,12 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/standalone_differential.py --server $<TARGET_FILE:torc-server>
     --differential $<TARGET_FILE:differential> --peer ${TORC_REDIS_SERVER} --commands 10000 --epoch 5000
     --groups ${torc_differential_groups},set,hash)
+  add_test(NAME redis_cluster_one_partition_faults COMMAND python3
+    ${CMAKE_CURRENT_SOURCE_DIR}/cluster/standalone_faults.py --server $<TARGET_FILE:torc-server> --seconds 12 --partitions 1)
+  add_test(NAME redis_cluster_one_partition_differential COMMAND python3
+    ${CMAKE_CURRENT_SOURCE_DIR}/cluster/standalone_differential.py --server $<TARGET_FILE:torc-server> --partitions 1
+    --differential $<TARGET_FILE:differential> --peer ${TORC_REDIS_SERVER} --commands 10000 --epoch 5000
+    --groups ${torc_differential_groups},set,hash)
   add_test(NAME redis_cluster_available_differential COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/standalone_differential.py --server $<TARGET_FILE:torc-server> --available
     --differential $<TARGET_FILE:differential> --peer ${TORC_REDIS_SERVER} --commands 5000
@@ -345,7 +351,7 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
   add_test(NAME redis_cluster_standalone_large COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/standalone_traps.py --server $<TARGET_FILE:torc-server> --large BadInput)
   set_tests_properties(redis_cluster_standalone redis_cluster_standalone_faults redis_cluster_standalone_differential
-    redis_cluster_standalone_faults_pools
+    redis_cluster_standalone_faults_pools redis_cluster_one_partition_faults redis_cluster_one_partition_differential
     redis_cluster_available_differential
     redis_cluster_standalone_traps redis_cluster_standalone_differential_acl redis_cluster_standalone_differential_restarts
     PROPERTIES TIMEOUT 300 SKIP_RETURN_CODE 77)

@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
 """The differential test against three nodes behind HAProxy, so that each connection is at another node.
 
-standalone_differential.py --server PATH --differential PATH [--restarts | --available] [differential's flags, --peer among them]
+standalone_differential.py --server PATH --differential PATH [--restarts | --available] [--partitions 64] [differential's flags]
 
+Among those flags --peer is needed.
 With --restarts a fourth node, which has no clients, is stopped and started all the time, so leads keep moving.
 With --available all keys are available ones, and all connections are at one node.
 """
@@ -31,13 +32,14 @@ def main():
     parser.add_argument("--server", required=True)
     parser.add_argument("--differential", required=True)
     parser.add_argument("--restarts", action="store_true")
+    parser.add_argument("--partitions", type=int, default=64)
     options, flags = parser.parse_known_args()
     if find_haproxy() is None:
         print("skipped: haproxy is not installed")
         return 77
     cluster = StandaloneCluster(os.path.abspath(options.server), 4 if options.restarts else 3,
-                                ("cluster-partitions 64", "enable-debug-command yes", "cluster-compare-interval 1", "maxmemory 0",
-                                 *(AVAILABLE if "--available" in flags else ())))
+                                (f"cluster-partitions {options.partitions}", "enable-debug-command yes",
+                                 "cluster-compare-interval 1", "maxmemory 0", *(AVAILABLE if "--available" in flags else ())))
     try:
         cluster.start_placed()
         port = make_available(cluster) if "--available" in flags else cluster.start_proxy()

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Transactions over all nodes, by standalone-port, while nodes are killed, paused, wiped and restarted.
 
-standalone_faults.py --server PATH [--seconds 20] [--seed N] [--pools]
+standalone_faults.py --server PATH [--seconds 20] [--seed N] [--pools] [--partitions 32]
 
 Clients move money between accounts, by MULTI, by WATCH and by a script, and append the name of each transfer to the lists
 of both accounts. Others read all accounts at once, or pop jobs that transactions have pushed. It fails unless
@@ -255,9 +255,10 @@ def main():
     parser.add_argument("--seconds", type=float, default=20)
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 30))
     parser.add_argument("--pools", action="store_true", help="most keys are in pools that lose none")
+    parser.add_argument("--partitions", type=int, default=32)
     options = parser.parse_args()
     pools = POOLS if options.pools else ()
-    cluster = StandaloneCluster(os.path.abspath(options.server), lines=("cluster-partitions 32", *pools))
+    cluster = StandaloneCluster(os.path.abspath(options.server), lines=(f"cluster-partitions {options.partitions}", *pools))
     try:
         cluster.start_placed()
         run = Run(cluster, options.seed)

@@ -141,6 +141,7 @@ class Cluster:
                 file.write("cluster-nodes " + " ".join(f"{address}:{port}" for address, port in zip(addresses, ports)) + "\n")
             file.writelines(line + "\n" for line in lines)
         self.binary, self.config, self.threads, self.hosts = binary, config, threads, hosts
+        self.has_one_leader = "cluster-partitions 1" in lines
         self.nodes = []
         for port in ports:
             self.add(port)
@@ -226,10 +227,10 @@ class Cluster:
             time.sleep(0.05)  # one step of a bounded poll
 
     def is_placed(self):
-        """Whether the running nodes are the cluster, each leads something, and all copies are where they should be."""
+        """Whether the running nodes are the cluster, each leads something if it can, and all copies are where they should be."""
         count = str(len(self.running()))
         wanted = {"cluster_state": "ok", "cluster_partitions_moving": "0", "cluster_partitions_lacking_copies": "0",
-                  "cluster_size": count, "cluster_known_nodes": count}
+                  "cluster_size": "1" if self.has_one_leader else count, "cluster_known_nodes": count}
         try:
             for _ in range(4):
                 time.sleep(0.05)  # the figures are counted ten times a second, and a partition may be between two nodes

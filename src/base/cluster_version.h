@@ -40,5 +40,7 @@ inline constexpr ClusterFeature kFeaturePrefixRecord{ClusterVersion::k5};
 inline constexpr ClusterFeature kFeatureKeyHolds{ClusterVersion::k5};
 // Without a secret, nodes prove that they know a password.
 inline constexpr ClusterFeature kFeatureNodePasses{ClusterVersion::k5};
+// A forwarded command may have keys of several slots, if they are in one partition.
+inline constexpr ClusterFeature kFeaturePartitionCalls{ClusterVersion::k5};
 
 }  // namespace torc

@@ -11,6 +11,8 @@ cache   three nodes of SERVER, set as in conf/cache.conf
 copies  three nodes with three copies and a log
 five    five nodes, likewise; only if it is named
 tags    as copies, with a cluster-key-tag for the queues; only if it is named
+one     as copies, with one partition; only if it is named
+leader  as one, with all clients at the leader; only if it is named
 former  as copies, with the server of --former
 
 All are up at once and take turns. The connections are spread over the standalone ports, and each sends its next request when it
@@ -43,6 +45,7 @@ KEY_COUNT = 200_000
 VALUE = "v" * 100
 BULK = f"$100\r\n{VALUE}\r\n"
 TAGS = ("cluster-key-tag bull:*: q:*:",)
+ONE = ("cluster-partitions 1", "cluster-balance no")
 CACHE = ("cluster-durability none", "cluster-copies 2", "cluster-on-quorum-loss best-copy", "maxmemory 1gb",
          "maxmemory-policy allkeys-lru")
 LIMITER = "if redis.call('INCR', KEYS[1]) == 1 then redis.call('PEXPIRE', KEYS[1], 60000) end return 1"
@@ -200,10 +203,12 @@ def start(name: str, options: argparse.Namespace, stack: contextlib.ExitStack) -
         wait_for(lambda: answers(port), "twemproxy")
         return Setup([proxy.pid, *(shard.process.pid for shard in shards)], [port])
     cluster = StandaloneCluster(options.former if name == "former" else options.server, 5 if name == "five" else 3,
-                                {"cache": CACHE, "tags": TAGS}.get(name, ()), threads=(1,))
+                                {"cache": CACHE, "tags": TAGS, "one": ONE, "leader": ONE}.get(name, ()), threads=(1,))
     stack.callback(cluster.stop)
     cluster.start_placed()
-    return Setup([node.process.pid for node in cluster.nodes], [node.standalone_port for node in cluster.nodes])
+    leader_port = cluster.nodes[0].call("CLUSTER", "SLOTS")[0][2][1]
+    entries = [node for node in cluster.nodes if name != "leader" or node.port == leader_port]
+    return Setup([node.process.pid for node in cluster.nodes], [node.standalone_port for node in entries])
 
 
 def send_all(setup: Setup, commands: Sequence[tuple[object, ...]]) -> None:
@@ -284,7 +289,7 @@ def main() -> None:
     for program in "server", "peer", "--former":
         parser.add_argument(program, type=lambda path: os.path.abspath(shutil.which(path) or path))
     usual = ["pair", *(["proxy"] if shutil.which("nutcracker") else []), "single", "cache", "copies"]
-    parser.add_argument("--setups", nargs="+", choices=[*usual, "peer", "five", "tags"], default=usual)
+    parser.add_argument("--setups", nargs="+", choices=[*usual, "peer", "five", "tags", "one", "leader"], default=usual)
     parser.add_argument("--cases", nargs="+", choices=list(CASES), default=list(CASES))
     parser.add_argument("--seconds", type=float, default=1.5)
     parser.add_argument("--rounds", type=int, default=3)

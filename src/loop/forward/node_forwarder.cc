@@ -27,10 +27,11 @@ size_t WaitingBytesMax(size_t memory_limit_bytes) {
   return memory_limit_bytes == 0 ? kBytesMax : std::min(kBytesMax, memory_limit_bytes / 64);
 }
 
-// Whether the client has a read of `slot` in flight. A read has no receipt, so if it were retried
-// it would see a later stamped write of the same client.
+// Whether the client has a read of `slot` in flight; kNoSlot stands for all. A read has no receipt,
+// so if it were retried it would see a later stamped write of the same client.
 bool FollowsRead(const ForwardedCalls& calls, int slot) {
-  return calls.read_slots.size() >= kReadSlotsMax || std::ranges::count(calls.read_slots, slot) > 0;
+  const auto meets = [=](int read) { return read == slot || read == kNoSlot || slot == kNoSlot; };
+  return calls.read_slots.size() >= kReadSlotsMax || std::ranges::any_of(calls.read_slots, meets);
 }
 
 void NoteRead(ForwardedCalls* calls, int slot) {
@@ -85,6 +86,12 @@ bool NodeForwarder::MayForward(const Session& session, const Command& command) c
 Route NodeForwarder::AwaitReplies(Connection& connection) {
   connection.waiting = Waiting::kReplies;
   return {.kind = Route::Kind::kWait};
+}
+
+int NodeForwarder::OrderedSlotOf(const Session& session, const Command& command, Argv argv,
+                                 int slot) {
+  if (slot == kNoSlot || !session.standalone || command.has_one_key) return slot;
+  return cluster::SlotOfRequest(session, command, argv, {}, &slot) ? slot : kNoSlot;
 }
 
 bool NodeForwarder::Leads(const NodeLink& link, int slot) const {
@@ -156,7 +163,11 @@ Route NodeForwarder::RouteWatch(Connection& connection, Argv argv, Route route) 
   if (is_split) LoseWatch(connection);
   if (route.is_local()) return route;
   return Send(
-      connection, {.use = NodeLink::Use::kWatches, .hash_slot = route.slot, .only_reads = true},
+      connection,
+      {.use = NodeLink::Use::kWatches,
+       .hash_slot = route.slot,
+       .ordered_slot = route.slot,
+       .only_reads = true},
       [&](Buffer* out, bool /*is_stamped*/, NodeLink* /*link*/) { AppendRequest(out, argv); });
 }
 
@@ -194,11 +205,15 @@ Route NodeForwarder::RouteTransaction(Connection& connection, const Command& com
   if (!is_elsewhere && !calls.watches) {
     return !route.is_local() || calls.awaited == 0 ? route : AwaitReplies(connection);
   }
+  if (session.standalone && session.replies.awaited() == 0) {
+    if (const auto leased = RouteQueueUnderLease(session, command, argv)) return *leased;
+  }
   if (!KeepScripts(session, command, argv)) return {.kind = Route::Kind::kWait};
   const Transaction& queue = *session.transaction;
   const Call call = {
       .use = calls.watches ? NodeLink::Use::kUsesWatch : NodeLink::Use::kShares,
       .hash_slot = route.slot,
+      .ordered_slot = OrderedSlotOf(session, command, argv, route.slot),
       .reply_count = static_cast<uint32_t>(queue.size() + 2),
       .only_reads = OnlyReads(queue),
   };
@@ -211,7 +226,8 @@ Route NodeForwarder::RouteTransaction(Connection& connection, const Command& com
 
 Route NodeForwarder::Reroute(Session& session, const Command& command, Argv argv, Route route) {
   Connection& connection = *parts_.batch->current().connection;
-  if (connection.forwarded.copy_slot_bits != 0 && FollowsCopyRead(connection, route.slot))
+  if (connection.forwarded.copy_slot_bits != 0 &&
+      FollowsCopyRead(connection, OrderedSlotOf(session, command, argv, route.slot)))
     return AwaitReplies(connection);
   if (route.kind == Route::Kind::kCoordinated && Overlaps(connection, command, argv))
     return {.kind = Route::Kind::kSent};
@@ -266,6 +282,7 @@ Route NodeForwarder::Forward(Connection& connection, const Command& command, Arg
   const Call call = {
       .use = command.Has(kBlocking) ? NodeLink::Use::kBlocks : NodeLink::Use::kShares,
       .hash_slot = route.slot,
+      .ordered_slot = OrderedSlotOf(session, command, argv, route.slot),
       .only_reads = command.Has(kReadonly),
       .goes_to_nearest = cluster::CallRouter::MayReadCopy(command),
       // An owner whose disk is full sends it to the leader.
@@ -290,17 +307,18 @@ bool NodeForwarder::TakesOver(Connection& connection, const RemoteBatch::Request
       .client = &connection,
       .caller = CallerOf(session, request.write_copies),
       .hash_slot = request.moved_slot,
+      .ordered_slot = OrderedSlotOf(session, *request.command, request.args, request.moved_slot),
       .reply_slot = request.slot,
       .wants_reply = request.wants_reply,
       .only_reads = request.command->Has(kReadonly),
   };
-  call.is_stamped =
-      session.standalone && !call.only_reads && !FollowsRead(connection.forwarded, call.hash_slot);
-  if (session.standalone && call.only_reads) NoteRead(&connection.forwarded, call.hash_slot);
+  call.is_stamped = session.standalone && !call.only_reads &&
+                    !FollowsRead(connection.forwarded, call.ordered_slot);
+  if (session.standalone && call.only_reads) NoteRead(&connection.forwarded, call.ordered_slot);
   Buffer command;
   AppendForwarded(&command, parts_.shard->services(), *request.command, request.args,
                   call.is_stamped);
-  NoteAwaited(connection, call.hash_slot);
+  NoteAwaited(connection, call);
   const size_t parked_count = parked_.size();
   Park(call, std::move(command));
   if (request.visit_round == Session::kLeasedReadRound && parked_.size() > parked_count)
@@ -334,11 +352,11 @@ const NodeLink::Caller* NodeForwarder::CallerOf(const Session& session, WriteCop
   return last_caller_;
 }
 
-void NodeForwarder::NoteAwaited(Connection& connection, int slot) {
+void NodeForwarder::NoteAwaited(Connection& connection, const Call& call) {
   ForwardedCalls& calls = connection.forwarded;
   if (calls.awaited++ == 0) calls.roles = state_.groups.role_changes();
-  calls.slot_bits |= BitOfSlot(slot);
-  const bool is_led_here = slot != kNoSlot && state_.map().IsLedHere(slot);
+  calls.slot_bits |= BitOfSlot(call.ordered_slot);
+  const bool is_led_here = call.hash_slot != kNoSlot && state_.map().IsLedHere(call.hash_slot);
   calls.is_sent_back = is_led_here || (calls.is_sent_back && calls.awaited > 1);
   connection.session().forwards = true;
   ++uncounted_;
@@ -350,7 +368,7 @@ Route NodeForwarder::Send(Connection& connection, Call call, Write write) {
   ForwardedCalls& calls = connection.forwarded;
   call.is_stamped = session.standalone && !call.only_reads && call.hash_slot != kNoSlot &&
                     call.use != NodeLink::Use::kUsesWatch && call.may_be_repeated;
-  if (call.is_stamped && FollowsRead(calls, call.hash_slot)) return AwaitReplies(connection);
+  if (call.is_stamped && FollowsRead(calls, call.ordered_slot)) return AwaitReplies(connection);
   call.client = &connection;
   call.caller = CallerOf(session, session.write_copies);
   call.goes_to_nearest &= call.caller->nearest_age_ms.has_value();
@@ -365,8 +383,8 @@ Route NodeForwarder::Send(Connection& connection, Call call, Write write) {
   if (session.reply_mode == ReplyMode::kSkipThis) session.reply_mode = ReplyMode::kOn;
   call.reply_slot = session.replies.OpenSlot(parts_.remote->spare_slots());
   ++session.commands;
-  if (session.standalone && call.only_reads) NoteRead(&calls, call.hash_slot);
-  NoteAwaited(connection, call.hash_slot);
+  if (session.standalone && call.only_reads) NoteRead(&calls, call.ordered_slot);
+  NoteAwaited(connection, call);
   if (link == nullptr) {
     Buffer command;
     write(&command, call.is_stamped, nullptr);

@@ -103,7 +103,7 @@ class NodeForwarder final : public Forwarder {
   bool MayTakeDetour(const Session& session, const Command& command, Argv argv) const;
   // For a command that the leader of its slot, another node, has to run.
   Route Forward(Connection& connection, const Command& command, Argv argv, Route route);
-  // The same for a script of a client of standalone-port, which may turn out to need other slots.
+  // The same for a script of a client of standalone-port, which may turn out to need other partitions.
   Route SendTrial(Connection& connection, const Command& command, Argv argv, int slot);
   void EndTrial(NodeLink* link, const Call& call, std::string_view reply);
 
@@ -125,6 +125,9 @@ class NodeForwarder final : public Forwarder {
   void EndOverlap(Connection& connection, uint32_t slot, std::string_view reply);
   void AbandonOverlapping(Connection& connection);
 
+  // The slot by which a call that is routed to `slot` keeps its place among its client's commands.
+  // kNoSlot, which meets all others, if it has keys in further slots of that partition.
+  static int OrderedSlotOf(const Session& session, const Command& command, Argv argv, int slot);
   static uint64_t BitOfSlot(int slot) {
     return slot == kNoSlot ? UINT64_MAX : uint64_t{1} << (slot % 64);
   }
@@ -155,7 +158,7 @@ class NodeForwarder final : public Forwarder {
   // Updates Session::forwards, which makes all of the connection's commands pass the forwarder.
   static void NoteForwards(Connection& connection);
   // Counts one more reply that the connection awaits from another node.
-  void NoteAwaited(Connection& connection, int slot);
+  void NoteAwaited(Connection& connection, const Call& call);
   const NodeLink::Caller* CallerOf(const Session& session, WriteCopies write_copies);
 
   // Returns the link for a call, or null if no node can take it now.

@@ -11,21 +11,22 @@ std::optional<Route> NodeForwarder::RouteUnderLease(Connection& connection, cons
                                                     Argv argv, int slot) {
   if (!command.Has(kReadonly)) return std::nullopt;
   Session& session = connection.session();
+  const int ordered_slot = OrderedSlotOf(session, command, argv, slot);
   cluster::LocalReads& reads = parts_.groups->calls().local_reads();
   cluster::LeasedReplies& hot_keys = parts_.groups->calls().leased_replies();
   const bool is_covered = reads.Covers(session, command);
   const bool may_be_hot = command.reads_one_key && slot != kNoSlot;
   if (is_covered) reads.NoteDemand(command.has_one_key ? 1 : argv.size() - 1);
-  if ((connection.forwarded.slot_bits & BitOfSlot(slot)) != 0 ||
+  if ((connection.forwarded.slot_bits & BitOfSlot(ordered_slot)) != 0 ||
       MustAwait(connection, NodeLink::Use::kShares)) {
     if (may_be_hot) hot_keys.Count(session, command, argv);
     return std::nullopt;
   }
   if (is_covered && reads.Admit(session, command, argv))
     return Route{.kind = Route::Kind::kCurrent};
-  if (!may_be_hot) return std::nullopt;
-  if (hot_keys.Answer(session, command, argv)) return Route{.kind = Route::Kind::kAnswered};
-  if (is_covered && SendsToCopy(connection, command, argv, slot))
+  if (may_be_hot && hot_keys.Answer(session, command, argv))
+    return Route{.kind = Route::Kind::kAnswered};
+  if (is_covered && slot != kNoSlot && SendsToCopy(connection, command, argv, ordered_slot))
     return Route{.kind = Route::Kind::kSent};
   return std::nullopt;
 }
@@ -44,14 +45,15 @@ std::optional<Route> NodeForwarder::RouteQueueUnderLease(Session& session, const
   return Route{.kind = Route::Kind::kCurrent};
 }
 
-// If the key is not current at that shard, the read comes back to TakesOver.
+// If a key is not current at that shard, the read comes back to TakesOver.
 bool NodeForwarder::SendsToCopy(Connection& connection, const Command& command, Argv argv,
                                 int slot) {
   const Services& services = parts_.shard->services();
-  if (services.router == nullptr || services.has_turn ||
+  const uint32_t position = FirstKeyPosition(command, argv.size());
+  if (position == 0 || services.router == nullptr || services.has_turn ||
       services.process->pause.mode != PauseMode::kNone)
     return false;
-  const KeyRef key = services.keyspace->Ref(argv[FirstKeyPosition(command, argv.size())]);
+  const KeyRef key = services.keyspace->Ref(argv[position]);
   const size_t shard = services.process->dataset->Owner(key.partition).shard_index();
   if (shard == parts_.shard->index() ||
       !parts_.groups->calls().local_reads().IsLeased(key.partition, state_.now()))

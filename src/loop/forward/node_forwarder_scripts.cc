@@ -37,7 +37,8 @@ Route NodeForwarder::SendTrial(Connection& connection, const Command& command, A
   Session& session = connection.session();
   if (session.replies.awaited() > 0) return AwaitReplies(connection);
   if (!KeepScripts(session, command, argv)) return {.kind = Route::Kind::kWait};
-  const Call call = {.client = &connection, .hash_slot = slot, .is_trial = true};
+  const Call call = {
+      .client = &connection, .hash_slot = slot, .ordered_slot = kNoSlot, .is_trial = true};
   const Route route = Send(connection, call, [&](Buffer* out, bool is_stamped, NodeLink* link) {
     ScriptText text = ScriptText::kSent;
     if (link != nullptr && command.Has(kRunsDigest)) {

@@ -51,6 +51,7 @@ class NodeLink final : private StreamHandler {
     const Caller* caller = nullptr;
     Use use = Use::kShares;
     int hash_slot = 0;
+    int ordered_slot = kNoSlot;  // NodeForwarder::OrderedSlotOf
     uint32_t reply_slot = 0;
     uint32_t reply_count = 1;  // more for MULTI … EXEC; the client gets the last
     bool wants_reply = true;

@@ -65,6 +65,13 @@ NodeSettings Consensus::Settings() const {
   const ClusterOptions& options = *context_.options;
   NodeSettings settings;
   settings.replica.durability = DurabilityOf(options);
+  if (options.partitions == 1) {
+    // One group has all the writes that the usual limits expect to be spread over many.
+    ReplicaOptions& replica = settings.replica;
+    replica.promotion_lag_max = replica.appends_in_flight_max * replica.append_entries_max;
+    replica.log_bytes_kept_max =
+        std::max(replica.log_bytes_kept_max, static_cast<size_t>(options.live.log_memory_bytes));
+  }
   settings.replica.planted = PlantedInProtocol();
   // Where coalesced heartbeats are understood a group that is awake costs a byte in each; to wake it costs more.
   settings.replica.quiesce_us = 10'000'000;

@@ -12,7 +12,7 @@ namespace torc::cluster {
 
 enum class Way : uint8_t {
   kLocal,     // on the client's node, as on any port
-  kKeys,      // at the leader of its slot, or as a transaction if it has keys in several
+  kKeys,      // at the leader of its partition, or as a transaction if it has keys in several
   kPlanned,   // always as a transaction
   kDatabase,  // likewise; outside MULTI and scripts a read holds no locks
   kNodes,     // by asking nodes

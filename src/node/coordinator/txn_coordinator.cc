@@ -72,8 +72,9 @@ std::optional<Route> TxnCoordinator::RouteOf(const Session& client, const Comman
     return row.refusal.empty() ? Route() : Route::Refused(row.refusal);
   }
   int slot = kNoSlot;
+  const SlotGrouping grouping = row.refusal.empty() ? state_->GroupingFor(client) : SlotGrouping();
   if (row.way == Way::kKeys && (!IsObservedHere(client) || !row.refusal.empty()) &&
-      (command.has_one_key || SlotOfCall(command, argv, {}, &slot))) {
+      (command.has_one_key || SlotOfCall(command, argv, {}, &slot, grouping))) {
     return std::nullopt;
   }
   if (row.way == Way::kScript && MayTryInSlot(client, command, argv) && trials_.Admits(argv[1]))
@@ -87,8 +88,8 @@ bool TxnCoordinator::MayTryInSlot(const Session& client, const Command& command,
   int slot = kNoSlot;
   if (command.Has(kRunsFunction) || !RunsScript(command) || !client.standalone ||
       client.reply_mode != ReplyMode::kOn || IsObservedHere(client) ||
-      !state_->map().Has(kFeatureShardCalls) || !SlotOfCall(command, argv, {}, &slot) ||
-      slot == kNoSlot)
+      !state_->map().Has(kFeatureShardCalls) ||
+      !SlotOfCall(command, argv, {}, &slot, state_->GroupingFor(client)) || slot == kNoSlot)
     return false;
   return !command.Has(kRunsDigest) ||
          state_->services().process->scripting->scripts().Peek(argv[1]) != nullptr;
@@ -156,7 +157,7 @@ bool TxnCoordinator::IsObservedHere(const Session& client) const {
   return client.tracking != nullptr || state_->services().process->monitors->any();
 }
 
-// One leader can run a queue that has only keys of one slot.
+// One leader can run a queue that has only keys of one partition.
 std::optional<Route> TxnCoordinator::RouteOfQueue(const Session& client) const {
   const Transaction& queue = *client.transaction;
   if (queue.aborted) return Route();
@@ -169,7 +170,8 @@ std::optional<Route> TxnCoordinator::RouteOfQueue(const Session& client) const {
     const Way way = table_.Of(queue.command(i), argv).way;
     has_local |= way == Way::kLocal;
     if (way == Way::kLocal) continue;
-    if (way != Way::kKeys || !SlotOfCall(queue.command(i), argv, {}, &slot))
+    if (way != Way::kKeys ||
+        !SlotOfCall(queue.command(i), argv, {}, &slot, state_->GroupingFor(client)))
       return kCoordinatedRoute;
   }
   if (slot == kNoSlot) return Route();

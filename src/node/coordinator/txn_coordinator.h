@@ -26,7 +26,7 @@ class TxnCoordinator {
   std::optional<Route> RouteOf(const Session& client, const Command& command, Argv argv);
   // The same for a cluster client, with cluster-cross-slot.
   std::optional<Route> RouteAcrossSlots(const Session& client, const Command& command, Argv argv);
-  // Whether a script's call needs nothing but the leader, if its keys are in one slot.
+  // Whether a script's call needs nothing but the leader, if its keys are in one partition.
   bool RunsAtLeader(const Command& command, Argv argv) const;
   // For a call that is not coordinated: nothing if it has the lock on users, libraries and indexes, or
   // needs none.

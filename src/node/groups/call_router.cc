@@ -15,6 +15,7 @@
 #include "node/shard/client_state.h"
 #include "node/shard/copy_applier.h"
 #include "node/txn/receipts.h"
+#include "node/wire/call_keys.h"
 #include "resp/errors.h"
 #include "resp/resp_text.h"
 
@@ -94,10 +95,7 @@ bool CallRouter::LeavesToOthers(const Session& session, const Command& command, 
   if (state_->available.in_use() && !state_->available.AreAllStrong(session.db, command, argv))
     return false;
   int slot = kNoSlot;
-  const bool runs_queue = command.Has(kRunsQueue) && session.transaction != nullptr;
-  if (!(runs_queue ? SlotOfQueue(*session.transaction, &slot)
-                   : SlotOfCall(command, argv, {}, &slot)))
-    return true;
+  if (!SlotOfRequest(session, command, argv, {}, &slot, state_->GroupingFor(session))) return true;
   if (slot == kNoSlot) return false;
   const PartitionId partition = state_->PartitionOfSlot(slot);
   // Another shard of this node may have keys to evict where this one has none.
@@ -136,14 +134,15 @@ Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, c
 }
 
 // Anything that may read, such as a script or a transaction, waits until the partition's tail is
-// committed. Where that may take long, a read whose key is not in the tail is answered early.
-[[gnu::always_inline]] inline WriteCopies CallRouter::AwaitedBy(const Command& command,
-                                                                const KeyRef& hint,
+// committed. Where that may take long, a read whose keys are not in the tail is answered early.
+[[gnu::always_inline]] inline WriteCopies CallRouter::AwaitedBy(const Command& command, Argv argv,
                                                                 PartitionId partition) {
   if (command.Has(kWrite)) return std::min(state_->replies.wanted(), WriteCopies::kMost);
-  const bool is_early = command.reads_one_key && calls_->local_reads().MayCommitLate(partition) &&
-                        command.is_plain && hint.text.data() != nullptr && state_->TrustsLeases() &&
-                        !state_->GroupOf(partition).tail.MayHaveChanged(hint.text);
+  const GroupTail& tail = state_->GroupOf(partition).tail;
+  const auto is_committed = [&](std::string_view key) { return !tail.MayHaveChanged(key); };
+  const bool is_early = command.Has(kReadonly) && command.is_plain &&
+                        calls_->local_reads().MayCommitLate(partition) && state_->TrustsLeases() &&
+                        (tail.empty() || AllKeys(command, argv, is_committed));
   if (is_early) state_->replies.touched().set_has_early_read(true);
   return is_early ? WriteCopies::kOne : WriteCopies::kMost;
 }
@@ -168,8 +167,8 @@ Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, c
   }
   int slot = kNoSlot;
   const bool runs_queue = command.Has(kRunsQueue) && session.transaction != nullptr;
-  const bool fits = runs_queue ? SlotOfQueue(*session.transaction, &slot)
-                               : SlotOfCall(command, argv, hint, &slot);
+  const bool fits =
+      SlotOfRequest(session, command, argv, hint, &slot, state_->GroupingFor(session));
   session.slot = slot;
   const WriteCopies wanted = session.write_copies;
   state_->replies.Want(wanted == WriteCopies::kConfigured ? *state_->parts.write_copies : wanted);
@@ -201,7 +200,7 @@ Route CallRouter::RouteOf(Session& session, const Command& command, Argv argv, c
     // A command for another shard's partition is routed again there, or once that is borrowed.
     if (!command.Has(kWrite) && IsPlanted(DriverBug::kReadNotHeld)) return {};
     if (state_->Holds(partition)) {
-      state_->replies.touched().Add(partition, AwaitedBy(command, hint, partition));
+      state_->replies.touched().Add(partition, AwaitedBy(command, argv, partition));
     } else if (state_->map().PrimaryElsewhere(partition)) [[unlikely]] {
       state_->groups.NoteRoleChange();  // its shard is ahead of this one's cluster map, or lags
     }
@@ -318,11 +317,16 @@ Route CallRouter::JudgeElsewhere(Session& session, const Command& command,
 
 std::string_view CallRouter::RefusalInScript(const Session& script, const Command& command,
                                              Argv argv) {
+  return RefusalWithin(SlotGrouping(), script, command, argv);
+}
+
+std::string_view CallRouter::RefusalWithin(SlotGrouping grouping, const Session& script,
+                                           const Command& command, Argv argv) {
   if (state_->available.in_use() && !state_->available.AreAllStrong(script.db, command, argv)) {
     return "ERR Script attempted to access an available key (cluster-available-prefix)";
   }
   int& slot = script.script_caller->slot;
-  if (!SlotOfCall(command, argv, {}, &slot)) {
+  if (!SlotOfCall(command, argv, {}, &slot, grouping)) {
     return "ERR Script attempted to access keys that do not hash to the same slot";
   }
   if (slot == kNoSlot) return {};

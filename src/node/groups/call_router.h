@@ -65,7 +65,7 @@ class CallRouter final : public ClusterRouter {
   // Does the work of RouteOf, and leaves the call's slot in Session::slot.
   Route Judge(Session& session, const Command& command, Argv argv, const KeyRef& hint);
   // What the reply to a command on a partition that is led and held here has to wait for.
-  WriteCopies AwaitedBy(const Command& command, const KeyRef& hint, PartitionId partition);
+  WriteCopies AwaitedBy(const Command& command, Argv argv, PartitionId partition);
   Route JudgeNotLed(Session& session, const Command& command, Argv argv,
                     std::optional<int64_t> came_us);
   Route JudgeWithoutSlot(Session& session, const Command& command, Argv argv,
@@ -76,6 +76,9 @@ class CallRouter final : public ClusterRouter {
   Route JudgeElsewhere(Session& session, const Command& command, std::optional<int64_t> came_us);
   // For a call that may add data: returns nothing if it can run now, else its route.
   std::optional<Route> JudgeGrowth(const Session& session, const Command& command, Argv argv);
+  // Why a script may not make the call, if its keys have to stay together by `grouping`.
+  std::string_view RefusalWithin(SlotGrouping grouping, const Session& script,
+                                 const Command& command, Argv argv);
 
   // --- call_router_locks.cc: plain commands beside transactions (node/txn/)
   // Since when a lock has blocked the call; nothing if none does. The call is retried when a lock

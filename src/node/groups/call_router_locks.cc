@@ -106,20 +106,21 @@ void CallRouter::NoteRefused(const Session& session) {
 
 bool CallRouter::AwaitsLock(const Command& command, Argv argv) {
   int slot = kNoSlot;
-  if (!SlotOfCall(command, argv, {}, &slot)) return false;
+  if (!SlotOfCall(command, argv, {}, &slot, state_->by_partition())) return false;
   const std::optional<MonoUs> since = LockedSince(command, argv, slot);
   return since.has_value() && state_->now() < *since + kLockIsStuckUs;
 }
 
 bool CallRouter::StaysInSlot(const Session& script, const Command& command, Argv argv) {
   return calls_->coordinator().RunsAtLeader(command, argv) &&
-         RefusalInScript(script, command, argv).empty() &&
+         RefusalWithin(state_->by_partition(), script, command, argv).empty() &&
          !LockedSince(command, argv, script.script_caller->slot).has_value();
 }
 
 bool CallRouter::IsLocked(const Command& command, Argv argv) {
   int slot = kNoSlot;
-  return SlotOfCall(command, argv, {}, &slot) && LockedSince(command, argv, slot).has_value();
+  return SlotOfCall(command, argv, {}, &slot, state_->by_partition()) &&
+         LockedSince(command, argv, slot).has_value();
 }
 
 }  // namespace torc::cluster

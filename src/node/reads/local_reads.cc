@@ -7,6 +7,7 @@
 #include "node/driver_bug.h"
 #include "node/leases/key_leases.h"
 #include "node/shard/copy_applier.h"
+#include "node/wire/call_keys.h"
 #include "store/tier/keyspace_tier.h"
 
 namespace torc::cluster {
@@ -16,17 +17,8 @@ namespace {
 constexpr int64_t kNearDeadlineMs = 100;
 constexpr size_t kKeptKeysMax = 1024;
 
-// Whether holds(text) for each key of the call.
-bool AllKeys(const Command& command, Argv argv, const auto& holds) {
-  if (command.has_one_key) return holds(argv[FirstKeyPosition(command, argv.size())]);
-  const auto keys = KeysOf(command, argv);
-  return keys.has_value() && std::ranges::all_of(*keys, [&](const KeyArgument& key) {
-           return holds(argv[key.position]);
-         });
-}
-
 // Whether holds(command, text) for each key of the queue.
-bool AllKeys(const Transaction& queue, const auto& holds) {
+bool AllQueuedKeys(const Transaction& queue, const auto& holds) {
   std::vector<std::string_view> views;
   for (size_t i = 0; i < queue.size(); ++i) {
     const Command& command = queue.command(i);
@@ -181,9 +173,10 @@ bool LocalReads::Admit(const Session& session, const Command& command, Argv argv
 
 bool LocalReads::MayAdmitQueue(const Session& session) const {
   const MonoUs now = state_->now();
-  return AllKeys(*session.transaction, [&](const Command& /*command*/, std::string_view text) {
-    return MayAnswer(services_.keyspace->Ref(text), now);
-  });
+  return AllQueuedKeys(*session.transaction,
+                       [&](const Command& /*command*/, std::string_view text) {
+                         return MayAnswer(services_.keyspace->Ref(text), now);
+                       });
 }
 
 // No command of a transaction yields, so a long one is no obstacle.
@@ -193,7 +186,7 @@ bool LocalReads::AdmitQueue(const Session& session) {
     return AddKey(session, command, text, now);
   };
   keys_.clear();
-  return AllKeys(*session.transaction, add) && FindEntries(session.db) &&
+  return AllQueuedKeys(*session.transaction, add) && FindEntries(session.db) &&
          AdmitKeys(session.db, now);
 }
 

@@ -50,9 +50,9 @@ class LocalReads {
   // --- For a partition that is led here
   // Whether its commits may wait for holders.
   bool HasHolders(PartitionId partition) const;
-  // Whether they may wait for those, or for a far node.
+  // Whether they may wait for those or for a far node; or it is the only one, and its tail is seldom empty.
   bool MayCommitLate(PartitionId partition) const {
-    return state_->map().distance_us > 0 || HasHolders(partition);
+    return state_->groups.size() == 1 || state_->map().distance_us > 0 || HasHolders(partition);
   }
   // Whether the unit just proposed may be acknowledged before it commits, for `write-copies 1`.
   bool MayAcknowledgeEarly(PartitionId partition);

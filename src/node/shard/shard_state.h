@@ -85,6 +85,15 @@ class ShardState {
   void ForgetTrust() { trusts_leases_.reset(); }
   int64_t NowS() const { return parts.clock->WallMs() / 1000; }
   PartitionId PartitionOfSlot(int slot) const;
+  SlotGrouping by_partition() const { return {static_cast<int>(groups.size())}; }
+  // Which keys one leader runs together for this session. What comes from another node or shard was
+  // judged there, but for the transaction of a client that watches keys here.
+  SlotGrouping GroupingFor(const Session& session) const {
+    const bool is_judged =
+        session.visiting || (session.forward_round != 0 && session.watches.empty());
+    return is_judged || (session.standalone && map().Has(kFeaturePartitionCalls)) ? by_partition()
+                                                                                  : SlotGrouping();
+  }
   // How long a command waits for its partition to get a leader, and whether that has passed already.
   int64_t failover_wait_us() const { return parts.live->failover_wait_ms * 1000; }
   bool IsDown(PartitionId partition) const {

@@ -2,11 +2,13 @@
 
 // The keys of a call with their databases, for locks and trials, and commands given as words.
 
+#include <algorithm>
 #include <string_view>
 #include <vector>
 
 #include "command/cluster/script_calls.h"
 #include "command/context.h"
+#include "command/spec/key_extraction.h"
 #include "node/wire/call_message.h"
 
 namespace torc::cluster {
@@ -36,5 +38,14 @@ const Command* CommandOf(const CommandRegistry& commands, Argv argv);
 // Returns how many changes it made.
 uint64_t RunHandler(const Services& services, Session& session, const Command& command, Argv argv,
                     UnixMs now);
+
+// Whether holds(text) for each key of the call.
+bool AllKeys(const Command& command, Argv argv, const auto& holds) {
+  if (command.has_one_key) return holds(argv[FirstKeyPosition(command, argv.size())]);
+  const auto keys = KeysOf(command, argv);
+  return keys.has_value() && std::ranges::all_of(*keys, [&](const KeyArgument& key) {
+           return holds(argv[key.position]);
+         });
+}
 
 }  // namespace torc::cluster
