@@ -150,9 +150,17 @@ class ChartTest(unittest.TestCase):
             user: [a on, b off]
         """)
         config = config_of(render("mode=cache", f"--values={values}")).splitlines()
-        self.assertEqual(config[-8:], ["cluster-forward yes", "cluster-on-quorum-loss empty", "cluster-read-lease no",
+        self.assertEqual(config[-9:], ["cluster-forward yes", "cluster-on-quorum-loss empty", "cluster-read-lease no",
                                        "cluster-replace-after 0", 'notify-keyspace-events ""', "proto-max-bulk-len 100000000",
-                                       "user a on", "user b off"])
+                                       "threads 1", "user a on", "user b off"])
+
+    def test_the_shards_follow_the_pods_cores_and_not_its_machines(self):
+        for values, threads in {"mode=cluster": ["1"], "mode=single": ["1"], "resources.requests.cpu=3": ["1"],
+                                "resources.requests.cpu=5500m": ["6"], "resources.requests.cpu=100": ["64"],
+                                "resources.requests=null": ["1"], "config.threads=2": ["2"],
+                                "resources.limits.cpu=8": []}.items():
+            with self.subTest(values):
+                self.assertEqual(re.findall(r"(?m)^threads (.*)", config_of(render(values))), threads)
 
     def test_the_pods_do_not_depend_on_their_number(self):
         three, seven = (render(f"mode=cache,replicas={count}") for count in (3, 7))

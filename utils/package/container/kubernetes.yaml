@@ -53,6 +53,7 @@ data:
     maxmemory 60%
     maxmemory-policy noeviction
     cluster-replace-after 120
+    threads 1
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
@@ -159,7 +160,7 @@ spec:
         app.kubernetes.io/name: torc
         app.kubernetes.io/instance: "torc"
       annotations:
-        checksum/config: 09046e0ea9cecdc1843431df6bc72850d02bbf32583015d1734a3a58a20cfed0
+        checksum/config: 926f3960cd21f101f5dd3d296f949ccf64f420f3d9faf5fc3c69a170f306485c
         kubectl.kubernetes.io/default-container: torc
         prometheus.io/port: "8080"
         prometheus.io/scrape: "true"

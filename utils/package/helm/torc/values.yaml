@@ -33,7 +33,8 @@ maxmemoryPolicy: null
 # They are stored in a ConfigMap: put passwords into the Secret.
 config: {}
 
-# A request may not be above its limit.
+# A request may not be above its limit. The number of shards follows the limit of CPU, or without one the request: one for
+# each core, or a single one below four. config.threads overrides it.
 resources:
   requests: {cpu: "1", memory: 2Gi}
   limits: {memory: 2Gi}

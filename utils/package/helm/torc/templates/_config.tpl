@@ -50,6 +50,10 @@ maxmemory-policy {{ $s.policy }}
 {{- else if eq .Values.mode "cluster" }}
 {{- $config = dict "cluster-replace-after" 120 }}
 {{- end }}
+{{- /* The server sees a limit, but not a request: it would start a shard for each core of the machine. */}}
+{{- if not (dig "limits" "cpu" "" .Values.resources) }}
+{{- $_ := set $config "threads" (include "torc.requestedThreads" .) }}
+{{- end }}
 {{- range $directive, $value := .Values.config }}
 {{- $_ := set $config $directive $value }}
 {{- end }}

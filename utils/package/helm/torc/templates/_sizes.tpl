@@ -14,6 +14,12 @@
 {{- end }}
 {{- end }}
 
+{{/* The shards that the requested cores are worth, as the server counts: one for each, or a single one below four. */}}
+{{- define "torc.requestedThreads" -}}
+{{- $cores := dig "requests" "cpu" 0 .Values.resources | default 0 | include "torc.quantity" | float64 | ceil | int }}
+{{- ternary 1 (min $cores 64) (lt $cores 4) }}
+{{- end }}
+
 {{/* Says so if the volume is smaller than the three times maxdisk that the tier's files may take. */}}
 {{- define "torc.tierShortage" -}}
 {{- $maxdisk := include "torc.configured" (list . "maxdisk") }}
