@@ -63,7 +63,8 @@ std::vector<std::string> ControlGroups::Folders(std::string_view controller) con
 size_t ControlGroups::MemoryLimitBytes() const {
   uint64_t lowest = std::numeric_limits<uint64_t>::max();
   for (const std::string& folder : Folders("memory")) {
-    for (const char* name : {"/memory.max", "/memory.limit_in_bytes"}) {
+    // Above memory.high the kernel throttles the process, and without swap it never recovers.
+    for (const char* name : {"/memory.max", "/memory.high", "/memory.limit_in_bytes"}) {
       lowest = std::min(lowest, ParseUint64(FirstLine(folder + name)).value_or(lowest));
     }
   }

@@ -56,6 +56,18 @@ TEST_CASE("the lowest limit counts, whichever of the groups around the process h
   CHECK(groups.CoresWithin(8) == 1);
 }
 
+TEST_CASE("the size at which a group is throttled is a limit too") {
+  FakeHierarchies files;
+  const ControlGroups groups("0::/slice/service\n", files.root());
+  files.Write("/slice/service/memory.max", "200000000");
+  files.Write("/slice/service/memory.high", "max");
+  CHECK(groups.MemoryLimitBytes() == 200'000'000);
+  files.Write("/slice/service/memory.high", "150000000");
+  CHECK(groups.MemoryLimitBytes() == 150'000'000);
+  files.Write("/slice/memory.high", "100000000");
+  CHECK(groups.MemoryLimitBytes() == 100'000'000);
+}
+
 TEST_CASE("version 1 has a hierarchy for each controller") {
   FakeHierarchies files;
   const ControlGroups groups("4:memory:/slice/service\n2:cpu,cpuacct:/slice\n0::/\n", files.root());
