@@ -87,7 +87,7 @@ torc_room(wal DEPS torc_cluster torc_base)
 # Floors 6 to 13: the process around the engine
 torc_room(host DEPS torc_engine torc_persist torc_net torc_base)
 torc_room(bus DEPS torc_cluster torc_net torc_base PkgConfig::OPENSSL PkgConfig::ZSTD)
-torc_room(lsm DEPS torc_crypt torc_persist torc_store torc_base PkgConfig::OPENSSL)
+torc_room(lsm DEPS torc_crypt torc_persist torc_store torc_net torc_base PkgConfig::OPENSSL)
 target_link_libraries(torc_lsm PRIVATE ${ROCKSDB_LIBRARY})
 torc_room(config DEPS torc_crypt torc_host torc_engine torc_net torc_base)
 torc_room(http DEPS torc_config torc_host torc_engine torc_net torc_base)

@@ -1,7 +1,5 @@
 #include "aof/aof_thread.h"
 
-#include <pthread.h>
-
 #include <algorithm>
 #include <chrono>
 #include <utility>
@@ -9,6 +7,7 @@
 #include "base/cpu_pause.h"
 #include "base/ids.h"
 #include "base/log.h"
+#include "net/thread_start.h"
 
 namespace torc {
 namespace {
@@ -118,7 +117,7 @@ void AofThread::CallStandIn() {
 }
 
 void AofThread::StandIn() {
-  pthread_setname_np(pthread_self(), "torc-aof-relief");
+  BeginThread("torc-aof-relief");
   while (true) {
     {
       std::unique_lock lock(mutex_);
@@ -191,7 +190,7 @@ void AofThread::Enter(AofState state, const Status& why) {
 }
 
 void AofThread::Main() {
-  pthread_setname_np(pthread_self(), "torc-aof");
+  BeginThread("torc-aof");
   while (true) {
     const bool worked = Turn();
     {

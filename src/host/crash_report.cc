@@ -13,6 +13,7 @@
 #include "base/text.h"
 #include "base/user_data.h"
 #include "host/secret_words.h"
+#include "net/thread_start.h"
 #include "torc/version.h"
 
 namespace torc {
@@ -86,9 +87,10 @@ void InstallCrashReport(int descriptor) {
   // The first backtrace() loads a library: not something to do within a signal handler.
   void* frame[1];
   backtrace(frame, 1);
+  UseSignalStack();
   struct sigaction action {};
   action.sa_handler = Report;
-  action.sa_flags = static_cast<int>(SA_RESETHAND | SA_NODEFER);
+  action.sa_flags = static_cast<int>(SA_RESETHAND | SA_NODEFER | SA_ONSTACK);
   for (const int signal_number : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT}) {
     sigaction(signal_number, &action, nullptr);
   }

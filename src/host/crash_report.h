@@ -9,7 +9,8 @@ namespace torc {
 
 // Installs handlers for SIGSEGV, SIGBUS, SIGFPE, SIGILL and SIGABRT which write a report to
 // `descriptor` and then let the signal do its work (a core file, if the system makes them). Once
-// per process.
+// per process. A stack overflow is reported for the calling thread, and for those that have a signal
+// stack (net/thread_start.h).
 void InstallCrashReport(int descriptor);
 // Where later reports go (the log was reopened).
 void SetCrashReportDescriptor(int descriptor);

@@ -1,7 +1,6 @@
 #include "host/scheduling.h"
 
 #include <linux/types.h>
-#include <pthread.h>
 #include <sched.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
@@ -10,6 +9,8 @@
 
 #include <algorithm>
 #include <chrono>
+
+#include "net/thread_start.h"
 
 namespace torc {
 namespace {
@@ -69,7 +70,7 @@ void LowerPriority(id_t thread, int niceness) {
 }
 
 void WorkInBackground(const char* name, int niceness) {
-  pthread_setname_np(pthread_self(), name);
+  BeginThread(name);
   LowerPriority(static_cast<id_t>(gettid()), niceness);
 }
 

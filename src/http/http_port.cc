@@ -1,12 +1,12 @@
 #include "http/http_port.h"
 
 #include <fcntl.h>
-#include <pthread.h>
 
 #include <algorithm>
 #include <utility>
 
 #include "base/log.h"
+#include "net/thread_start.h"
 #include "net/tls_context.h"
 
 namespace torc {
@@ -29,7 +29,7 @@ HttpPort::HttpPort(std::unique_ptr<EventLoop> loop, HttpSession::Parts parts, Se
   parts_.shared_reads = &shared_reads_;
   every_second_.StartRepeating(1000);
   thread_ = std::thread([this, sending] {
-    pthread_setname_np(pthread_self(), "torc-http");
+    BeginThread("torc-http");
     Run(sending);
   });
 }

@@ -22,6 +22,7 @@
 #include "lsm/rocks_options.h"
 #include "lsm/rocks_retries.h"
 #include "lsm/tier_folder.h"
+#include "net/thread_start.h"
 
 namespace torc {
 namespace {
@@ -168,8 +169,13 @@ class RocksStore::Snapshot final : public ColdSnapshot {
       for (size_t i = next++; i < count; i = next++) read(i);
     };
     std::vector<std::jthread> helpers;
-    while (helpers.size() < std::min(store_->options_.read_threads / 2, count / kReadsPerThreadMin))
-      helpers.emplace_back(work);
+    while (helpers.size() <
+           std::min(store_->options_.read_threads / 2, count / kReadsPerThreadMin)) {
+      helpers.emplace_back([&] {
+        BeginThread("torc-tier-scan");
+        work();
+      });
+    }
     work();
   }
   // Nothing has been written since the instant, so the database as it is now is what is kept.

@@ -1,8 +1,8 @@
 #include "lsm/reader_pool.h"
 
-#include <pthread.h>
-
 #include <utility>
+
+#include "net/thread_start.h"
 
 namespace torc {
 
@@ -29,7 +29,7 @@ void ReaderPool::Run(std::function<void()> work) {
 }
 
 void ReaderPool::Serve() {
-  pthread_setname_np(pthread_self(), "torc-tier");
+  BeginThread("torc-tier");
   std::unique_lock lock(mutex_);
   while (!is_stopping_ || !waiting_.empty()) {
     if (waiting_.empty()) {

@@ -1,12 +1,11 @@
 #include "loop/shard/shard_threads.h"
 
-#include <pthread.h>
-
 #include <algorithm>
 #include <utility>
 
 #include "base/text.h"
 #include "host/usable_cores.h"
+#include "net/thread_start.h"
 
 namespace torc {
 namespace {
@@ -68,7 +67,7 @@ void ShardThreads::Start() {
   pool_.shards[0]->SetExclusive(false);
   for (size_t i = 0; i < members_.size(); ++i) {
     members_[i].thread = std::thread([this, i] {
-      pthread_setname_np(pthread_self(), Format("torc-shard-%zu", i + 1).c_str());
+      BeginThread(Format("torc-shard-%zu", i + 1).c_str());
       if (pins_) PinToCore(i + 1);
       members_[i].shard_loop->Run();
     });

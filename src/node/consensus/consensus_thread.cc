@@ -1,7 +1,5 @@
 #include "node/consensus/consensus_thread.h"
 
-#include <pthread.h>
-
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
@@ -10,6 +8,7 @@
 #include "host/system_disk.h"
 #include "host/work_thread.h"
 #include "net/clock.h"
+#include "net/thread_start.h"
 #include "node/shared/boot_clock.h"
 
 namespace torc::cluster {
@@ -39,7 +38,7 @@ void ConsensusThread::SetTls(const TlsContext* tls) {
 }
 
 void ConsensusThread::Main() {
-  pthread_setname_np(pthread_self(), "torc-consensus");
+  BeginThread("torc-consensus");
   ArmTimer(consensus_->Turn());
   while (!loop_->stop_requested()) {
     loop_->RunOnce(EventLoop::Wait::kForEvent);
