@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""proxy-protocol-from: the PROXY headers of load balancers, sound and faulty. The addresses in them are only text.
+"""Load balancers: their PROXY headers, sound and faulty. The addresses in the headers are only text.
 
 proxy_protocol_test.py --server PATH [unittest's arguments]
 """
@@ -16,12 +16,13 @@ from certificates import Certificates  # noqa: E402
 from cluster_under_test import Client, ReplyError  # noqa: E402
 from free_ports import free_port  # noqa: E402
 from server_under_test import Server, take_flags  # noqa: E402
-from standalone_cluster import StandaloneCluster, find_haproxy  # noqa: E402
+from standalone_cluster import SentinelCluster, StandaloneCluster, find_haproxy  # noqa: E402
 
 BALANCER = "127.0.0.2"
 LINE = b"PROXY TCP4 192.0.2.7 192.0.2.1 4711 6379\r\n"
 V4 = bytes([192, 0, 2, 7, 192, 0, 2, 1]) + struct.pack("!HH", 4711, 6379)
 V6 = socket.inet_pton(socket.AF_INET6, "2001:db8::7") + bytes(16) + struct.pack("!HH", 4711, 6379)
+PROBE = b"GET /livez HTTP/1.0\r\n\r\n"
 
 
 def block(body, family=0x11, command=0x21):
@@ -43,7 +44,9 @@ class Connecting(unittest.TestCase):
 
 class OneServer(Connecting):
     def setUp(self):
-        server = Server(SERVER, "--threads", "2", "--protected-mode", "no", "--proxy-protocol-from", BALANCER + "/31")
+        self.http_port = free_port()
+        server = Server(SERVER, "--threads", "2", "--protected-mode", "no", "--proxy-protocol-from", BALANCER + "/31",
+                        "--http-port", str(self.http_port))
         self.addCleanup(server.stop)
         self.port, self.admin = server.port, Client(server.port, 30)
         self.addCleanup(self.admin.close)
@@ -76,6 +79,35 @@ class OneServer(Connecting):
         self.assertIn(b"maxclients", self.connect(self.port).recv(200))
         self.assertIn(b"is incomplete", late.recv(200))
 
+    def test_a_header_may_come_with_the_first_command_of_an_idle_client(self):
+        idle, idle_http, cut = self.connect(self.port), self.connect(self.http_port), self.connect(self.port, LINE[:-1])
+        self.assertIn(b"is incomplete", cut.recv(200))  # the time for a header that has begun is over
+        self.assertEqual(self.address_of(idle, block(V4)), "192.0.2.7:4711")
+        idle_http.sendall(block(V4) + PROBE)
+        self.assertIn(b" 200 ", idle_http.recv(200))
+
+    def test_an_idle_client_without_a_header_has_the_limits_of_any_other(self):
+        self.admin.call("CONFIG", "SET", "maxclients", 2)
+        idle = self.connect(self.port)
+        self.assertIn(b"max number of clients", self.connect(self.port, LINE).recv(200))
+        self.assertEqual(self.address_of(idle, LINE), "192.0.2.7:4711")
+        self.admin.call("CONFIG", "SET", "maxclients", 100, "timeout", 1)
+        self.assertEqual(self.connect(self.port).recv(200), b"")
+
+    def test_the_http_port_answers_with_a_header_and_without(self):
+        for header in (b"", LINE, block(V4), block(b"", 0, 0x20), block(V4 + b"\x04\0\x03abc")):
+            for cut in (0, 1, 9):
+                link = self.connect(self.http_port, (header + PROBE)[:cut])
+                self.admin.call("PING")  # so that the two parts arrive apart
+                link.sendall((header + PROBE)[cut:])
+                self.assertIn(b" 200 ", link.recv(200))
+        link = self.connect(self.http_port, b"P")
+        self.admin.call("PING")
+        link.sendall(b"UT /v1/keys/k HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 1\r\n\r\nv")
+        self.assertIn(b" 20", link.recv(200))
+        self.assertEqual(self.admin.call("GET", "k"), b"v")
+        self.assertIn(b" 400 ", self.connect(self.http_port, LINE + PROBE, "127.0.0.4").recv(200))
+
     def test_only_listed_addresses_are_believed(self):
         link = self.connect(self.port, LINE, "127.0.0.4")
         for stranger in (link, self.connect(self.port, block(V4), "127.0.0.4")):
@@ -91,6 +123,7 @@ class OneServer(Connecting):
     def test_protected_mode_judges_the_client(self):
         self.admin.call("CONFIG", "SET", "protected-mode", "yes")
         self.assertIn(b"-DENIED", self.connect(self.port, LINE).recv(200))
+        self.assertIn(b" 403 ", self.connect(self.http_port, LINE).recv(200))
 
     def test_tls_begins_after_the_header(self):
         files, port = Certificates(), free_port()
@@ -101,6 +134,18 @@ class OneServer(Connecting):
         for header in (LINE, block(V4)):
             with context.wrap_socket(self.connect(port, header), server_hostname="server") as link:
                 self.assertEqual(self.address_of(link), "192.0.2.7:4711")
+
+
+class PortsOfNodes(Connecting):
+    def test_where_a_header_is_optional_its_address_is_not_believed(self):
+        cluster = SentinelCluster(SERVER, lines=("cluster-partitions 8", "sentinel-master-names mymaster",
+                                                 "proxy-protocol-from 127.0.0.0/8", "protected-mode no"), threads=(2,))
+        self.addCleanup(cluster.stop)
+        cluster.start_placed()
+        node = cluster.nodes[0]
+        for header in (b"", LINE, block(V4)):
+            self.assertIn(BALANCER, self.address_of(self.connect(node.port), header))
+            self.assertEqual(self.connect(node.sentinel_port, header + b"PING\r\n").recv(100), b"+PONG\r\n")
 
 
 class BehindHaproxy(Connecting):

@@ -74,4 +74,12 @@ ProxyHeader ParseProxyHeader(std::string_view bytes) {
   return {.error = "is missing"};
 }
 
+std::optional<bool> BeginsWithProxyHeader(std::string_view bytes) {
+  for (const std::string_view start : {kProxyLineStart, kProxySignature}) {
+    if (bytes.starts_with(start)) return true;
+    if (start.starts_with(bytes)) return std::nullopt;
+  }
+  return false;
+}
+
 }  // namespace torc

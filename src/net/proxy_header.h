@@ -29,5 +29,7 @@ struct ProxyHeader {
 
 // `bytes`: the beginning of a connection, possibly empty.
 ProxyHeader ParseProxyHeader(std::string_view bytes);
+// Whether a header follows, sound or not. Nothing if it takes more bytes to tell, at most 12.
+std::optional<bool> BeginsWithProxyHeader(std::string_view bytes);
 
 }  // namespace torc

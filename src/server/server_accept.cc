@@ -2,12 +2,24 @@
 
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "http/http_connection.h"
 #include "resp/errors.h"
 #include "resp/resp_text.h"
 #include "server/server.h"
 
 namespace torc {
+namespace {
+
+// What counts against maxclients. `gate`: null once the server ends.
+int64_t CountClients(const std::vector<ShardLoop*>& loops, const ProxyGate* gate) {
+  size_t count = gate == nullptr ? 0 : gate->place_count();
+  for (ShardLoop* loop : loops) count += loop->clients().count();
+  return static_cast<int64_t>(count);
+}
+
+}  // namespace
 
 bool Server::IsProtectedFrom(const Stream& stream) const {
   return options_.protected_mode && engine_options_.access.users.default_user().nopass() &&
@@ -15,11 +27,16 @@ bool Server::IsProtectedFrom(const Stream& stream) const {
 }
 
 void Server::AcceptOrAwaitProxy(Stream stream, Listeners::Kind kind) {
-  // The other ports of a cluster are reached directly, also by nodes on a balancer's machine.
-  const bool may_be_balanced = cluster_options_.enabled ? kind >= Listeners::Kind::kStandalone
-                                                        : kind != Listeners::Kind::kHttp;
-  if (!may_be_balanced) return Accept(std::move(stream), kind);
-  proxy_gate_->Take(std::move(stream), [this, kind](Stream admitted) {
+  if (!proxy_gate_->IsListed(stream)) return Accept(std::move(stream), kind);
+  const bool is_http = kind == Listeners::Kind::kHttp;
+  // Nodes, probes and Prometheus come directly, also from a balancer's machine or subnet.
+  const bool is_also_direct =
+      is_http || (cluster_options_.enabled && kind < Listeners::Kind::kStandalone);
+  const ProxyGate::Terms terms = {
+      .header = is_also_direct ? ProxyGate::Header::kOptional : ProxyGate::Header::kRequired,
+      .silence_ms_max = is_http ? HttpConnection::kIdleMsMax : options_.timeout_s * 1000,
+      .has_place = CountClients(shard_loops_, proxy_gate_.get()) < options_.clients_max};
+  proxy_gate_->Take(std::move(stream), terms, [this, kind](Stream admitted) {
     // CONFIG SET may have switched TLS off meanwhile.
     if (!Listeners::IsEncrypted(kind) || tls_.context() != nullptr)
       Accept(std::move(admitted), kind);
@@ -31,9 +48,7 @@ void Server::Accept(Stream stream, Listeners::Kind kind) {
   const bool encrypted = Listeners::IsEncrypted(kind);
   const bool is_memcached = kind >= Listeners::Kind::kMemcached;
   ClientTable& clients = shard_loop_->clients();
-  size_t client_count = 0;
-  for (ShardLoop* loop : shard_loops_) client_count += loop->clients().count();
-  if (static_cast<int64_t>(client_count) >= options_.clients_max) {
+  if (CountClients(shard_loops_, proxy_gate_.get()) >= options_.clients_max) {
     ++clients.figures().connections_rejected;
     if (encrypted) return;
     stream.TryWrite(is_memcached ? "ERROR Too many open connections\r\n"
