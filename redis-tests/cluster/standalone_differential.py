@@ -41,6 +41,7 @@ def main():
                                 (f"cluster-partitions {options.partitions}", "enable-debug-command yes",
                                  "cluster-compare-interval 1", "maxmemory 0", *(AVAILABLE if "--available" in flags else ())))
     try:
+        cluster.open_probes()
         cluster.start_placed()
         port = make_available(cluster) if "--available" in flags else cluster.start_proxy()
         # Each node rounds the common time in its own way (cluster/common_time.h).

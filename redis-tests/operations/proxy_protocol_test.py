@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Load balancers: their PROXY headers, sound and faulty. The addresses in the headers are only text.
+"""Load balancers: their PROXY headers, sound and faulty, and conf/haproxy.cfg. The addresses in the headers are only text.
 
 proxy_protocol_test.py --server PATH [unittest's arguments]
 """
@@ -9,12 +9,14 @@ import socket
 import ssl
 import struct
 import sys
+import time
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 from certificates import Certificates  # noqa: E402
 from cluster_under_test import Client, ReplyError  # noqa: E402
 from free_ports import free_port  # noqa: E402
+from probes import says_yes  # noqa: E402
 from server_under_test import Server, take_flags  # noqa: E402
 from standalone_cluster import SentinelCluster, StandaloneCluster, find_haproxy  # noqa: E402
 
@@ -35,6 +37,12 @@ class Connecting(unittest.TestCase):
         self.addCleanup(link.close)
         link.sendall(sent)
         return link
+
+    def until(self, condition):
+        end = time.monotonic() + 60
+        while not condition():
+            self.assertLess(time.monotonic(), end)
+            time.sleep(0.05)  # one step of a bounded poll
 
     def address_of(self, link, before=b""):
         link.sendall(before + b"CLIENT INFO\r\n")
@@ -148,19 +156,48 @@ class PortsOfNodes(Connecting):
             self.assertEqual(self.connect(node.sentinel_port, header + b"PING\r\n").recv(100), b"+PONG\r\n")
 
 
+@unittest.skipUnless(find_haproxy(), "haproxy is not installed")
 class BehindHaproxy(Connecting):
-    @unittest.skipUnless(find_haproxy(), "haproxy is not installed")
+    def start(self, *lines):
+        cluster = StandaloneCluster(SERVER, lines=("cluster-partitions 8", *lines))
+        self.addCleanup(cluster.stop)
+        cluster.open_probes()
+        cluster.start_placed()
+        return cluster
+
+    @staticmethod
+    def ask(port, *command):
+        client = Client(port, 30)
+        try:
+            return client.call(*command)
+        except (OSError, ReplyError) as error:
+            return error
+        finally:
+            client.close()
+
+    def test_a_node_that_is_cut_off_gets_clients_only_while_no_other_serves(self):
+        cluster = self.start("cluster-secret " + "a" * 32)
+        port = cluster.start_proxy()
+        *others, lonely = cluster.nodes
+        lonely.kill()
+        lonely.start("--cluster-secret", "b" * 32)
+        cluster.wait_up()
+        self.until(lambda: self.ask(lonely.standalone_port, "PING") == "PONG" and not says_yes(lonely, "/servez"))
+        self.until(lambda: all(self.ask(port, "SET", "k", i) == "OK" for i in range(6)))
+        for node in others:
+            node.kill()
+        self.until(lambda: all(self.ask(port, "PING") == "PONG" for _ in range(6)))
+
     def test_the_standalone_port_takes_headers_and_nodes_need_none(self):
-        for option in ("send-proxy", "send-proxy-v2"):
-            cluster = StandaloneCluster(SERVER, lines=("cluster-partitions 8", "proxy-protocol-from 127.0.0.1"))
-            self.addCleanup(cluster.stop)
-            cluster.start_placed()
+        for option in ("send-proxy", "send-proxy-v2", "send-proxy-v2 check-send-proxy"):
+            cluster = self.start("proxy-protocol-from 127.0.0.1")
             port = cluster.start_proxy(server_options=option)
             for count in range(1, 4):
                 link = self.connect(port, b"INCR k\r\n", "127.0.0.9")
                 self.assertEqual(link.recv(100), b":%d\r\n" % count)
                 self.assertEqual(self.address_of(link), "%s:%d" % link.getsockname())
             self.assertNotIn("PROXY", cluster.logs())
+            cluster.stop()
 
 
 if __name__ == "__main__":

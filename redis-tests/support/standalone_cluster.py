@@ -1,6 +1,7 @@
 """A cluster whose nodes have a standalone port, and HAProxy with conf/haproxy.cfg in front of it."""
 import os
 import random
+import re
 import shutil
 import subprocess
 import threading
@@ -8,6 +9,7 @@ import time
 
 from cluster_under_test import ADDRESSES, Client, Cluster, ReplyError
 from free_ports import free_port
+from probes import open_probes, says_yes
 
 HAPROXY_CONFIG = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "conf", "haproxy.cfg")
 
@@ -30,15 +32,26 @@ class StandaloneCluster(Cluster):
             ADDRESSES[node.standalone_port] = ADDRESSES[node.port]
         return node
 
+    def open_probes(self):
+        """Before the start, if there is to be a proxy."""
+        for node in self.nodes:
+            open_probes(node)
+
     def start_proxy(self, count=3, server_options=""):
         """Returns its port. Only addresses and `server_options` differ from the shipped file. Clients reach the first `count`
         nodes."""
+        end = time.monotonic() + 60
+        while not all(says_yes(node, "/servez") for node in self.nodes[:count]):
+            if time.monotonic() > end:
+                raise TimeoutError("the nodes do not serve\n" + self.logs())
+            time.sleep(0.05)  # one step of a bounded poll
         self.port = free_port()
-        with open(HAPROXY_CONFIG, encoding="utf-8") as file:
-            text = file.read().replace("127.0.0.1:6379", f"127.0.0.1:{self.port}")
-        text = text.replace("default-server check", f"default-server {server_options} check")
+        ports = {6379: self.port}
         for i in range(3):
-            text = text.replace(f"127.0.0.1:800{i + 1}\n", f"127.0.0.1:{self.nodes[i % count].standalone_port}\n")
+            ports.update({8001 + i: self.nodes[i % count].standalone_port, 10001 + i: self.nodes[i % count].http_port})
+        with open(HAPROXY_CONFIG, encoding="utf-8") as file:
+            text = re.sub(r"\b\d{4,5}\b", lambda found: str(ports.get(int(found[0]), found[0])), file.read())
+        text = text.replace("default-server check", f"default-server {server_options} check")
         config = os.path.join(self.folder, "haproxy.cfg")
         with open(config, "w", encoding="utf-8") as file:
             file.write(text)
@@ -74,6 +87,7 @@ class BalancedCluster(StandaloneCluster):
     def __init__(self, binary, count=3):
         super().__init__(binary)
         try:
+            self.open_probes()
             self.start_placed()
             self.start_proxy(count)
         except BaseException:
