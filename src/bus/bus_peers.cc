@@ -10,6 +10,7 @@
 
 #include "base/log.h"
 #include "bus/bus_state.h"
+#include "net/address_book.h"
 #include "net/clock.h"
 
 namespace torc::cluster {
@@ -37,9 +38,12 @@ bool IsSamePlace(const NodeAddress& a, const NodeAddress& b) {
   return a.bus_port == b.bus_port && a.host == b.host;
 }
 
-// Nearly always what is known already.
+// Nearly always what is known already. A name is looked up while the name servers answer: if the
+// peer has dialled this node, it may be needed much later.
 void Remember(const NodeAddress& address, NodeAddress* known) {
-  if (!IsSamePlace(address, *known)) *known = address;
+  if (IsSamePlace(address, *known)) return;
+  *known = address;
+  AddressBook::OfProcess()->Learn(address.host);
 }
 
 bool IsUnknown(const Conversation& talk) {
@@ -227,6 +231,7 @@ void Bus::State::BeginAccepted(Conversation* talk, Peer* peer) {
   if (peer->talk == nullptr) peer->talk = talk;
   peer->connector.Cancel();
   if (peer->greeting != nullptr) Drop(peer->greeting);
+  AddressBook::OfProcess()->Learn(peer->address.host);  // it may have moved
 }
 
 bool Bus::State::OnOwnHello(SessionId session) {
@@ -238,6 +243,7 @@ bool Bus::State::OnOwnHello(SessionId session) {
   const NodeAddress address = peer->dialled;
   Drop(own->get());
   own_addresses.insert(TextOf(address));
+  if (peer->id != NodeId()) peer->connector.DeferAddress();
   peer->dial_failures = kFailuresToTell + 1;  // that is no outage
   DialFailed(peer, Status::AlreadyExists(TextOf(address) + " is this node itself"));
   handler.OnSelf(address);
@@ -271,6 +277,7 @@ void Bus::State::OnEnded(Conversation* talk, ConversationEnd end) {
   Detach(talk);
   if (greeted) {
     if (end == ConversationEnd::kByPeer) OnTurnedAway(*talk, peer);
+    peer->connector.DeferAddress();
     return DialFailed(peer, Status::Unavailable(TextOf(peer->dialled) + " did not let us in"));
   }
   const bool lost = peer != nullptr && peer->talk == nullptr && end == ConversationEnd::kByPeer;
@@ -306,6 +313,7 @@ bool Bus::State::WatchDial(Peer* peer, MonoUs now) {
   if (peer->connector.looking_up())
     peer->dial_deadline = now + kConnectUs + 2 * TuningOf(peer->id).distance_us;
   if (now < peer->dial_deadline) return true;
+  peer->connector.DeferAddress();
   peer->connector.Cancel();
   if (peer->greeting != nullptr) Drop(peer->greeting);
   DialFailed(peer, Status::Unavailable(TextOf(peer->dialled) + " does not answer"));

@@ -1,158 +1,234 @@
 #include "net/connector.h"
 
-#include <netdb.h>
 #include <sys/socket.h>
 
 #include <algorithm>
-#include <cstring>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "net/address_book.h"
 #include "net/address_text.h"
+#include "net/clock.h"
 #include "net/stream_state.h"
+#include "net/timer.h"
 
 namespace torc {
 
 struct Connector::State {
-  enum class Phase { kLookingUp, kConnecting, kDone };
+  // While all addresses are silent: the host may have moved, and its name follows late.
+  static constexpr int64_t kLookUpAgainMs = 1000;
+  // What the timer is for.
+  enum class Due : uint8_t { kNextAddress, kLookUp, kEnd };
+  // A connection to one address. Freed by its callback, which comes in any case.
+  struct Attempt {
+    uv_connect_t request{};
+    State* dial = nullptr;  // null: abandoned
+    std::string address;
+    Stream stream;
+  };
 
-  EventLoop* loop = nullptr;
-  Reach reach = Reach::kAnywhere;
-  std::string from;
-  std::string what;  // for messages
-  OnDone on_done;    // null: cancelled
-  Phase phase = Phase::kLookingUp;
-  uv_getaddrinfo_t lookup;
-  uv_connect_t connect;
-  std::vector<sockaddr_storage> addresses;  // to be tried, the last one first
-  Stream stream;                            // to the one that is being tried
+  State(EventLoop* owner, std::string name, uint16_t to_port, Reach allowed, DialOptions given)
+      : loop(owner),
+        book(*owner->state()->address_book),
+        host(std::move(name)),
+        port(to_port),
+        reach(allowed),
+        options(std::move(given)) {}
 
-  // Ends with the answer. The state may be gone afterwards.
-  void Finish(StatusOr<Stream> result) {
-    phase = Phase::kDone;
-    const OnDone done = std::move(on_done);
-    done(std::move(result));
-  }
-  void Add(const sockaddr* address, size_t size_bytes) {
-    sockaddr_storage copy{};
-    std::memcpy(&copy, address, size_bytes);
-    if (reach == Reach::kAnywhere || IsLocalAddress(copy)) addresses.push_back(copy);
-  }
-  Status NoAddress() const {
-    return Status::NotFound(what + (reach == Reach::kAnywhere
-                                        ? ": the name has no address"
-                                        : ": only addresses of this machine are allowed"));
-  }
-  // A socket that cannot be bound still connects.
-  void BindFor(const sockaddr_storage& to) {
-    sockaddr_storage own{};
-    const int parsed = to.ss_family == AF_INET
-                           ? uv_ip4_addr(from.c_str(), 0, reinterpret_cast<sockaddr_in*>(&own))
-                           : uv_ip6_addr(from.c_str(), 0, reinterpret_cast<sockaddr_in6*>(&own));
-    if (parsed == 0) uv_tcp_bind(&stream.state_->handle.tcp, reinterpret_cast<sockaddr*>(&own), 0);
-  }
-  // Begins with the next address that takes it; the error of the last one if none does.
-  Status TryNext(Status why) {
-    while (!addresses.empty()) {
-      const sockaddr_storage to = addresses.back();
-      addresses.pop_back();
-      auto opened = std::make_unique<Stream::State>(loop);
-      int result = opened->Init(/*is_unix=*/false);
-      if (result != 0) return UvError(StatusCode::kIoError, what, result);
-      stream = Stream(opened.release());
-      BindFor(to);
-      connect.data = this;
-      result = uv_tcp_connect(&connect, &stream.state_->handle.tcp,
-                              reinterpret_cast<const sockaddr*>(&to), OnConnected);
-      phase = Phase::kConnecting;
-      if (result == 0) return Status::Ok();
-      stream.Close();
-      why = UvError(StatusCode::kIoError, what, result);
+  std::string What() const { return "connecting to " + host + " port " + std::to_string(port); }
+  bool has_name() const { return !SocketAddressOf(host, port).has_value(); }
+  bool looking_up() const { return awaits_answer != nullptr && tried.empty(); }
+
+  // --- Addresses
+
+  void Ask() {
+    const std::weak_ptr<bool> awaited = awaits_answer = std::make_shared<bool>();
+    // Stop leaves the book first, so the state is there for the outer function.
+    const Status asked = book.Ask(host, this, [this, awaited](const Status& answer) {
+      loop->Post([this, awaited, answer] {
+        if (!awaited.expired()) OnAnswer(answer);
+      });
+    });
+    if (!asked.ok()) {
+      awaits_answer.reset();
+      failure = Status::NotFound(What() + ": " + asked.message());
+      return Await(Due::kNextAddress, 0);
     }
-    return why;
+    const int64_t waited_ms = (MonotonicNow() - book.Find(host).asked_at) / 1000;
+    Await(Due::kNextAddress, kPatienceMs - waited_ms);
   }
 
-  static void OnLookedUp(uv_getaddrinfo_t* request, int result, addrinfo* found) {
-    auto* const state = static_cast<State*>(request->data);
-    --state->loop->state()->lookups;
-    const std::unique_ptr<addrinfo, decltype(&uv_freeaddrinfo)> freed(found, &uv_freeaddrinfo);
-    if (state->on_done == nullptr) {
-      delete state;
-      return;
+  void OnAnswer(const Status& answer) {
+    awaits_answer.reset();
+    if (!answer.ok() && tried.empty()) failure = Status::NotFound(What() + ": " + answer.message());
+    Proceed();
+  }
+
+  Addresses Candidates() const {
+    if (!has_name()) return {host};
+    AddressBook::Known known = book.Find(host);
+    if (MonotonicNow() - known.answered_at > options.stale_us_max) return {};
+    return std::move(known.addresses);
+  }
+
+  // --- Attempts
+
+  // Whether there was an address left with which an attempt could begin.
+  bool TryNext() {
+    for (const std::string& address : Candidates()) {
+      if (std::ranges::contains(tried, address)) continue;
+      tried.push_back(address);
+      const std::optional<sockaddr_storage> to = SocketAddressOf(address, port);
+      if (!to.has_value()) continue;
+      if (reach == Reach::kThisMachine && !IsLocalAddress(*to)) {
+        if (failure.ok())
+          failure = Status::NotFound(What() + ": only addresses of this machine are allowed");
+        continue;
+      }
+      const int result = Begin(address, *to);
+      if (result == 0) return true;
+      NoteFailure(result);
     }
-    if (result != 0) return state->Finish(UvError(StatusCode::kNotFound, state->what, result));
-    for (const addrinfo* each = found; each != nullptr; each = each->ai_next) {
-      state->Add(each->ai_addr, each->ai_addrlen);
-    }
-    // In the order that the system prefers.
-    std::reverse(state->addresses.begin(), state->addresses.end());
-    if (Status status = state->TryNext(state->NoAddress()); !status.ok()) {
-      state->Finish(std::move(status));
-    }
+    return false;
+  }
+
+  // Returns 0 or libuv's error.
+  int Begin(const std::string& address, const sockaddr_storage& to) {
+    auto opened = std::make_unique<Stream::State>(loop);
+    if (const int result = opened->Init(/*is_unix=*/false); result != 0) return result;
+    uv_tcp_t* const tcp = &opened->handle.tcp;
+    auto attempt = std::make_unique<Attempt>(
+        Attempt{.dial = this, .address = address, .stream = Stream(opened.release())});
+    // A socket that cannot be bound still connects.
+    const std::optional<sockaddr_storage> own = SocketAddressOf(options.from, 0);
+    if (own.has_value() && own->ss_family == to.ss_family)
+      uv_tcp_bind(tcp, reinterpret_cast<const sockaddr*>(&*own), 0);
+    attempt->request.data = attempt.get();
+    const int result =
+        uv_tcp_connect(&attempt->request, tcp, reinterpret_cast<const sockaddr*>(&to), OnConnected);
+    if (result == 0) attempts.push_back(attempt.release());
+    return result;
   }
 
   static void OnConnected(uv_connect_t* request, int result) {
-    auto* const state = static_cast<State*>(request->data);
-    if (state->on_done == nullptr) {
-      delete state;
-      return;
+    const std::unique_ptr<Attempt> attempt(static_cast<Attempt*>(request->data));
+    State* const dial = attempt->dial;
+    if (dial == nullptr) return;
+    std::erase(dial->attempts, attempt.get());
+    if (result != 0) {
+      dial->NoteFailure(result);
+      return dial->Proceed();
     }
-    if (result == 0) return state->Finish(std::move(state->stream));
-    state->stream.Close();
-    const bool refused = result == UV_ECONNREFUSED;
-    Status status = state->TryNext(
-        UvError(refused ? StatusCode::kUnavailable : StatusCode::kIoError, state->what, result));
-    if (!status.ok()) state->Finish(std::move(status));
+    dial->reached = attempt->address;
+    dial->book.Prefer(dial->host, attempt->address);
+    dial->Finish(std::move(attempt->stream));
   }
+
+  // A refusal says more than that another address is out of reach.
+  void NoteFailure(int uv_result) {
+    if (is_refused()) return;
+    const bool refused = uv_result == UV_ECONNREFUSED;
+    failure = UvError(refused ? StatusCode::kUnavailable : StatusCode::kIoError, What(), uv_result);
+  }
+  bool is_refused() const { return failure.code() == StatusCode::kUnavailable; }
+
+  // --- What comes next. The state may be gone after each of these.
+
+  void OnDue() {
+    // Its owner may give up before all addresses have had their turn: the next dial goes on from here.
+    if (!attempts.empty()) book.Defer(host, attempts.back()->address);
+    switch (std::exchange(due, Due::kNextAddress)) {
+      case Due::kNextAddress:
+        return Proceed();
+      case Due::kLookUp:
+        return Ask();
+      case Due::kEnd:
+        return Fail();
+    }
+  }
+
+  void Proceed() {
+    if (TryNext()) return Await(Due::kNextAddress, kPatienceMs);
+    if (attempts.empty()) {
+      // After a failure it does not wait for the answer: the next dial can use that, or try again.
+      if (!looking_up()) Fail();
+    } else if (is_refused()) {
+      Await(Due::kEnd, kAfterRefusalMs);
+    } else if (has_name() && awaits_answer == nullptr) {
+      Await(Due::kLookUp, kLookUpAgainMs);
+    }
+  }
+
+  void Await(Due next, int64_t delay_ms) {
+    due = next;
+    timer.StartOnce(static_cast<uint64_t>(std::max<int64_t>(delay_ms, 0)));
+  }
+
+  void Fail() {
+    Finish(failure.ok() ? Status::NotFound(What() + ": the name has no address") : failure);
+  }
+
+  void Finish(StatusOr<Stream> result) {
+    Stop();
+    std::exchange(on_done, nullptr)(std::move(result));
+  }
+
+  void Stop() {
+    book.Leave(host, this);  // also after the answer: its thread may still be waking the loop
+    awaits_answer.reset();
+    timer.Stop();
+    for (Attempt* const attempt : std::exchange(attempts, {})) {
+      attempt->dial = nullptr;
+      attempt->stream.Close();
+    }
+  }
+
+  EventLoop* const loop;
+  AddressBook& book;
+  const std::string host;
+  const uint16_t port;
+  const Reach reach;
+  const DialOptions options;
+  OnDone on_done;  // null: it has been called
+  Timer timer{loop, [this] { OnDue(); }};
+  std::shared_ptr<bool> awaits_answer;  // null: it does not
+  Addresses tried;
+  std::vector<Attempt*> attempts;  // under way, the latest last
+  Due due = Due::kNextAddress;
+  Status failure;  // what to report if nothing connects
+  std::string reached;
 };
 
 void Connector::Closer::operator()(State* state) const {
-  if (state->phase == State::Phase::kDone) {
-    delete state;
-    return;
-  }
-  state->on_done = nullptr;
-  if (state->phase == State::Phase::kLookingUp) {
-    uv_cancel(reinterpret_cast<uv_req_t*>(&state->lookup));
-  } else {
-    state->stream.Close();
-  }
+  state->Stop();
+  delete state;
 }
 
 StatusOr<Connector> Connector::Dial(EventLoop* loop, const std::string& host, uint16_t port,
-                                    Reach reach, OnDone on_done, const std::string& from) {
-  auto state = std::make_unique<State>();
-  state->loop = loop;
-  state->reach = reach;
-  state->from = from;
-  state->what = "connecting to " + host + " port " + std::to_string(port);
-  state->on_done = std::move(on_done);
-  sockaddr_in v4{};
-  sockaddr_in6 v6{};
-  const bool is_v4 = uv_ip4_addr(host.c_str(), port, &v4) == 0;
-  if (is_v4 || uv_ip6_addr(host.c_str(), port, &v6) == 0) {
-    is_v4 ? state->Add(reinterpret_cast<sockaddr*>(&v4), sizeof(v4))
-          : state->Add(reinterpret_cast<sockaddr*>(&v6), sizeof(v6));
-    TORC_RETURN_IF_ERROR(state->TryNext(state->NoAddress()));
-    return Connector(state.release());
+                                    Reach reach, OnDone on_done, const DialOptions& options) {
+  Connector connector(new State(loop, host, port, reach, options));
+  State& state = *connector.state_;
+  state.on_done = std::move(on_done);
+  if (state.has_name()) {
+    state.Ask();
+  } else if (!state.TryNext()) {
+    return state.failure;
   }
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  state->lookup.data = state.get();
-  const int result = uv_getaddrinfo(UvLoop(loop), &state->lookup, State::OnLookedUp, host.c_str(),
-                                    std::to_string(port).c_str(), &hints);
-  if (result != 0) return UvError(StatusCode::kNotFound, state->what, result);
-  ++loop->state()->lookups;
-  return Connector(state.release());
+  return connector;
 }
 
 bool Connector::looking_up() const {
-  return state_ != nullptr && state_->phase == State::Phase::kLookingUp;
+  return state_ != nullptr && state_->looking_up();
 }
 
 bool Connector::active() const {
-  return state_ != nullptr && state_->phase != State::Phase::kDone;
+  return state_ != nullptr && state_->on_done != nullptr;
+}
+
+void Connector::DeferAddress() const {
+  if (state_ != nullptr) state_->book.Defer(state_->host, state_->reached);
 }
 
 }  // namespace torc

@@ -69,7 +69,6 @@ EventLoop::~EventLoop() {
   // Handles that are being closed need one round; writes that they cancel may need another.
   constexpr int kRounds = 3;
   for (int i = 0; i < kRounds; ++i) uv_run(&state_->loop, UV_RUN_NOWAIT);
-  while (state_->lookups > 0) uv_run(&state_->loop, UV_RUN_ONCE);
   TORC_CHECK(uv_loop_close(&state_->loop) == 0,
              "streams, timers and watchers die before their loop");
   close(state_->wake_descriptor);

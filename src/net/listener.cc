@@ -1,6 +1,6 @@
 #include "net/listener.h"
 
-#include <netdb.h>
+#include <netinet/in.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -11,30 +11,20 @@
 #include <utility>
 
 #include "base/log.h"
+#include "net/address_book.h"
 #include "net/stream_state.h"
 #include "net/timer.h"
 
 namespace torc {
 namespace {
 
-// The address to bind, from a literal, a wildcard or a name.
-StatusOr<sockaddr_storage> Resolve(const std::string& address, uint16_t port) {
-  sockaddr_storage out{};
-  const std::string host = address == "*" ? "0.0.0.0" : address == "::*" ? "::" : address;
-  if (uv_ip4_addr(host.c_str(), port, reinterpret_cast<sockaddr_in*>(&out)) == 0) return out;
-  if (uv_ip6_addr(host.c_str(), port, reinterpret_cast<sockaddr_in6*>(&out)) == 0) return out;
-  addrinfo hints{};
-  hints.ai_socktype = SOCK_STREAM;
-  hints.ai_flags = AI_PASSIVE;
-  addrinfo* found = nullptr;
-  const int result = getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &found);
-  if (result != 0) {
-    return Status::InvalidArgument("resolving " + address + ": " + gai_strerror(result));
-  }
-  out = {};
-  std::memcpy(&out, found->ai_addr, found->ai_addrlen);
-  freeaddrinfo(found);
-  return out;
+// The addresses that may be bound for a literal, a wildcard or a name.
+StatusOr<Addresses> AddressesToBind(const std::string& word) {
+  const std::string host = word == "*" ? "0.0.0.0" : word == "::*" ? "::" : word;
+  if (SocketAddressOf(host, 0).has_value()) return Addresses{host};
+  StatusOr<Addresses> found = LookUpAddresses(host);
+  if (found.ok()) return found;
+  return Status::InvalidArgument("resolving " + word + ": " + found.status().message());
 }
 
 enum class SocketLife { kLive, kDead };
@@ -77,6 +67,22 @@ Status ClearPath(const std::string& path) {
 int NewSocket(int family) {
   const int descriptor = socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   return descriptor >= 0 ? descriptor : -errno;
+}
+
+StatusOr<int> BoundTcpSocket(const sockaddr_storage& address, const std::string& what) {
+  const int descriptor = NewSocket(address.ss_family);
+  if (descriptor < 0) return UvError(StatusCode::kResourceExhausted, what, descriptor);
+  const int on = 1;
+  setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
+  const bool is_v6 = address.ss_family == AF_INET6;
+  if (is_v6) setsockopt(descriptor, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof(on));
+  const socklen_t size_bytes = is_v6 ? sizeof(sockaddr_in6) : sizeof(sockaddr_in);
+  if (bind(descriptor, reinterpret_cast<const sockaddr*>(&address), size_bytes) == 0)
+    return descriptor;
+  const int error = errno;
+  close(descriptor);
+  const bool taken = error == EADDRINUSE;
+  return UvError(taken ? StatusCode::kAlreadyExists : StatusCode::kIoError, what, -error);
 }
 
 }  // namespace
@@ -148,23 +154,19 @@ StatusOr<Listener> Listener::Tcp(EventLoop* loop, std::string_view address, uint
                                  int backlog, OnAccept on_accept) {
   const std::string host(address);
   const std::string what = "listening on " + host + " port " + std::to_string(port);
-  const auto resolved = Resolve(host, port);
-  if (!resolved.ok()) return resolved.status();
-  const auto* const bind_to = reinterpret_cast<const sockaddr*>(&resolved.value());
-  const int descriptor = NewSocket(bind_to->sa_family);
-  if (descriptor < 0) return UvError(StatusCode::kResourceExhausted, what, descriptor);
-  const int on = 1;
-  setsockopt(descriptor, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
-  const bool is_v6 = bind_to->sa_family == AF_INET6;
-  if (is_v6) setsockopt(descriptor, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof(on));
-  const socklen_t size_bytes = is_v6 ? sizeof(sockaddr_in6) : sizeof(sockaddr_in);
-  if (bind(descriptor, bind_to, size_bytes) != 0) {
-    const int error = errno;
-    close(descriptor);
-    const bool taken = error == EADDRINUSE;
-    return UvError(taken ? StatusCode::kAlreadyExists : StatusCode::kIoError, what, -error);
+  const StatusOr<Addresses> addresses = AddressesToBind(host);
+  if (!addresses.ok()) return addresses.status();
+  // The first address that this machine has: it may lack IPv6, for example.
+  Status failure = Status::InvalidArgument(what + ": the name has no address");
+  for (const std::string& text : *addresses) {
+    const std::optional<sockaddr_storage> bind_to = SocketAddressOf(text, port);
+    if (!bind_to.has_value()) continue;
+    const StatusOr<int> descriptor = BoundTcpSocket(*bind_to, what);
+    if (descriptor.ok()) return Open(loop, *descriptor, what, backlog, std::move(on_accept));
+    failure = descriptor.status();
+    if (failure.code() == StatusCode::kAlreadyExists) break;
   }
-  return Open(loop, descriptor, what, backlog, std::move(on_accept));
+  return failure;
 }
 
 StatusOr<Listener> Listener::Unix(EventLoop* loop, const std::string& path,

@@ -9,10 +9,13 @@
 
 #include <atomic>
 #include <functional>
+#include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "net/address_book.h"
 #include "net/event_loop.h"
 #include "net/joint_reader.h"
 #include "net/read_arena.h"
@@ -35,7 +38,7 @@ struct EventLoop::State {
   JointReader reader{&arena};
   std::vector<char> ciphertext;  // where TLS streams read into; empty until there is one
   uint64_t turn = 0;             // counts RunOnce
-  int lookups = 0;               // of host names, under way
+  std::shared_ptr<AddressBook> address_book = AddressBook::OfProcess();
 };
 
 inline uv_loop_t* UvLoop(EventLoop* loop) {
@@ -48,6 +51,15 @@ template <typename State>
 void CloseThenDelete(State* state) {
   auto* const handle = reinterpret_cast<uv_handle_t*>(&state->handle);
   uv_close(handle, [](uv_handle_t* closed) { delete static_cast<State*>(closed->data); });
+}
+
+// Nothing unless the text is an IP address.
+inline std::optional<sockaddr_storage> SocketAddressOf(const std::string& text, uint16_t port) {
+  sockaddr_storage address{};
+  if (uv_ip4_addr(text.c_str(), port, reinterpret_cast<sockaddr_in*>(&address)) == 0 ||
+      uv_ip6_addr(text.c_str(), port, reinterpret_cast<sockaddr_in6*>(&address)) == 0)
+    return address;
+  return std::nullopt;
 }
 
 // "<what>: <the system's words>" for a negative libuv result.

@@ -99,10 +99,10 @@ void PrimaryLink::Connect() {
     Log(LogLevel::kNotice, "Connecting to MASTER %s:%lld", host_.c_str(),
         static_cast<long long>(port_));
   }
-  auto dialled = Connector::Dial(
-      parts_.loop, host_, static_cast<uint16_t>(port_), Connector::Reach::kAnywhere,
-      [this](StatusOr<Stream> stream) { OnConnected(std::move(stream)); },
-      parts_.options->source_address);
+  auto dialled =
+      Connector::Dial(parts_.loop, host_, static_cast<uint16_t>(port_), Connector::Reach::kAnywhere,
+                      [this](StatusOr<Stream> stream) { OnConnected(std::move(stream)); },
+                      {.from = parts_.options->source_address});
   if (!dialled.ok()) return OnConnected(dialled.status());
   connector_ = std::move(dialled).value();
 }
@@ -174,6 +174,7 @@ void PrimaryLink::Lose(const std::string& why) {
   if (followed) lost_ns_ = NowNs();
   if (followed) followed_until_ns_ = heard_ns_;
   past_.reset();
+  if (!followed) connector_.DeferAddress();
   connector_.Cancel();
   stream_.Close();
   receiver_.reset();

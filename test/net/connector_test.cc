@@ -2,11 +2,14 @@
 #include "net/connector.h"
 
 #include <doctest/doctest.h>
+#include <poll.h>
 
 #include <optional>
 #include <string>
 
+#include "net/mock_resolver.h"
 #include "net/net_support.h"
+#include "net/uv_handle.h"
 
 namespace torc {
 namespace {
@@ -100,6 +103,91 @@ TEST_CASE("what was called off says nothing, whatever was under way") {
   late->Cancel();
   server.loop->RunOnce(EventLoop::Wait::kDontWait);
   CHECK_FALSE(dial.done());
+}
+
+// A server at 127.0.0.1 that is dialled as "name". At its port, 127.0.0.2 is silent and others refuse.
+struct NamedServer : MockResolver, Acceptor {
+  NamedServer() {
+    loop->state()->address_book = book;
+    const sockaddr_storage address = SocketAddressOf("127.0.0.2", listener.port()).value();
+    const auto* const at = reinterpret_cast<const sockaddr*>(&address);
+    // A socket whose backlog is full ignores whoever else connects.
+    REQUIRE(bind(silent, at, sizeof(sockaddr_in)) == 0);
+    REQUIRE(listen(silent, 0) == 0);
+    REQUIRE(connect(filler, at, sizeof(sockaddr_in)) == 0);
+    pollfd filled{.fd = silent, .events = POLLIN, .revents = 0};
+    REQUIRE(TEMP_FAILURE_RETRY(poll(&filled, 1, 60'000)) == 1);
+  }
+  ~NamedServer() {
+    close(filler);
+    close(silent);
+  }
+
+  void Begin(const DialOptions& options = {}) {
+    dial = {};
+    connector =
+        Connector::Dial(loop.get(), "name", listener.port(), kAnywhere, dial.Taker(), options)
+            .value();
+  }
+  StatusCode End() {
+    REQUIRE(RunUntil(loop.get(), [&] { return dial.done(); }));
+    return dial.error.value_or(Status::Ok()).code();
+  }
+  StatusCode Dial(const DialOptions& options = {}) {
+    Begin(options);
+    return End();
+  }
+
+  const int silent = socket(AF_INET, SOCK_STREAM, 0);
+  const int filler = socket(AF_INET, SOCK_STREAM, 0);
+  DialResult dial;
+  Connector connector;
+};
+
+TEST_CASE_FIXTURE(NamedServer, "all addresses are tried, and next time first the one that worked") {
+  Set("name", Addresses{"127.0.0.2", "127.0.0.3", "127.0.0.1"});
+  CHECK(Dial() == StatusCode::kOk);
+  CHECK(book->Find("name").addresses.front() == "127.0.0.1");
+  connector.DeferAddress();
+  CHECK(book->Find("name").addresses.back() == "127.0.0.1");
+}
+
+TEST_CASE_FIXTURE(NamedServer, "a silent address does not hide that another refuses") {
+  Set("name", Addresses{"127.0.0.2", "127.0.0.3"});
+  CHECK(Dial() == StatusCode::kUnavailable);
+  CHECK(book->Find("name").addresses.back() == "127.0.0.2");
+}
+
+TEST_CASE_FIXTURE(NamedServer, "earlier addresses serve while look-ups fail or get no answer") {
+  REQUIRE(Tell("name", Addresses{"127.0.0.1"}).ok());
+  Set("name", Status::Unavailable("no name server"));
+  CHECK(Dial() == StatusCode::kOk);
+  CHECK(Dial({.stale_us_max = 0}) == StatusCode::kNotFound);
+  Set("name", std::nullopt);
+  CHECK(Dial() == StatusCode::kOk);
+  CHECK(Dial() == StatusCode::kOk);
+}
+
+TEST_CASE_FIXTURE(NamedServer, "a late answer joins the dial to an earlier address") {
+  REQUIRE(Tell("name", Addresses{"127.0.0.2"}).ok());
+  Set("name", std::nullopt);
+  Begin();
+  REQUIRE(RunUntil(loop.get(), [&] { return !connector.looking_up(); }));
+  Set("name", Addresses{"127.0.0.1"});
+  CHECK(End() == StatusCode::kOk);
+}
+
+TEST_CASE_FIXTURE(NamedServer, "a name is looked up again while its addresses are silent") {
+  Set("name", Addresses{"127.0.0.2"});
+  Begin();
+  REQUIRE(RunUntil(loop.get(), [&] { return !connector.looking_up(); }));
+  Set("name", Addresses{"127.0.0.1"});
+  CHECK(End() == StatusCode::kOk);
+}
+
+TEST_CASE_FIXTURE(NamedServer, "the loop ends although a look-up does not") {
+  Begin();
+  CHECK(connector.looking_up());
 }
 
 }  // namespace

@@ -241,7 +241,8 @@ void Connector::Closer::operator()(State* state) const {
 }
 
 StatusOr<Connector> Connector::Dial(EventLoop* loop, const std::string& host, uint16_t /*port*/,
-                                    Reach /*reach*/, OnDone on_done, const std::string& /*from*/) {
+                                    Reach /*reach*/, OnDone on_done,
+                                    const DialOptions& /*options*/) {
   if (host.empty()) return Status::NotFound("a host without a name");
   auto* const state = new State{loop, cluster::sim::MachineAt(host), std::move(on_done)};
   DriverWorld& world = *loop->state()->world;
@@ -256,6 +257,7 @@ bool Connector::active() const {
 bool Connector::looking_up() const {
   return false;
 }
+void Connector::DeferAddress() const {}
 
 namespace cluster::sim {
 
