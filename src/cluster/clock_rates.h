@@ -1,7 +1,9 @@
 #pragma once
 
-// Leases on copies and on hot keys, and reads in one round, compare durations that different nodes have
-// measured. They stay correct while the rates of the nodes' clocks differ by at most an eighth.
+// The leases of leaders, of copies and of hot keys, and reads in one round, compare durations that
+// different nodes have measured. They stay correct while one clock is at most a quarter faster than
+// another. Linux lets a time daemon slew a clock by a tenth either way, which comes to 22 %; chrony
+// uses up to a twelfth by default.
 
 #include <cstdint>
 
@@ -9,7 +11,7 @@ namespace torc::cluster {
 
 // How long a duration by another node's clock lasts at least, by this node's.
 constexpr int64_t LeastLocalUs(int64_t remote_us) {
-  return remote_us * 7 / 8;
+  return remote_us * 4 / 5;
 }
 
 }  // namespace torc::cluster

@@ -37,14 +37,15 @@ void HeartbeatExchange::Answer(NodeId from, const NodeAddress& source,
   if (heartbeat.to != groups_->incarnation()) return;
   CoalescedHeartbeat answer{
       .is_answer = true, .number = heartbeat.number, .from = heartbeat.to, .to = heartbeat.from};
+  const int64_t added_us = CoalescedHeartbeat::AddedLeaseUs(heartbeat.extension_us);
   for (const LedGroup& led : heartbeat.groups) {
     Replica* const replica = groups_->Find(led.group);
     const bool follows =
         replica != nullptr && replica->self().birth == led.birth &&
         replica->HearCoalescedHeartbeat(from, heartbeat.from, led.term, turn_->mono());
     if (!follows) answer.groups.push_back(led);
-    if (follows && heartbeat.extension_us > 0)
-      replica->Promise(replica->state().options.lease_us + heartbeat.extension_us, turn_->mono());
+    if (follows && added_us > 0)
+      replica->Promise(replica->state().options.lease_us + added_us, turn_->mono());
   }
   std::string payload;
   EncodeCoalescedHeartbeat(answer, &payload);
@@ -54,6 +55,7 @@ void HeartbeatExchange::Answer(NodeId from, const NodeAddress& source,
 void HeartbeatExchange::OnAnswer(NodeId from, const CoalescedHeartbeat& answer) {
   const auto sent = sent_.Take(from, answer);
   if (!sent.has_value()) return;
+  const int64_t added_us = CoalescedHeartbeat::AddedLeaseUs(sent->coalesced_heartbeat.extension_us);
   auto refused = answer.groups.begin();
   for (const LedGroup& led : sent->coalesced_heartbeat.groups) {
     while (refused != answer.groups.end() && refused->group < led.group) ++refused;
@@ -64,8 +66,7 @@ void HeartbeatExchange::OnAnswer(NodeId from, const CoalescedHeartbeat& answer) 
     }
     const Member member{from, answer.from, led.birth};
     if (follows) {
-      replica->leader_state().OnCoalescedHeartbeat(
-          member, sent->at + sent->coalesced_heartbeat.extension_us, turn_->mono());
+      replica->leader_state().OnCoalescedHeartbeat(member, sent->at + added_us, turn_->mono());
     } else {
       replica->leader_state().AskAll();
       groups_->Flush(replica, turn_->mono());

@@ -16,6 +16,7 @@
 #include <string_view>
 #include <vector>
 
+#include "cluster/clock_rates.h"
 #include "cluster/ids.h"
 
 namespace torc::cluster {
@@ -30,6 +31,10 @@ struct LedGroup {
 struct CoalescedHeartbeat {
   // So that the longest promise ends within the shortest election timeout.
   static constexpr int64_t kExtensionUsMax = 580'000;
+  // What an extension adds to the lease. It adds 17/15 of itself to the promise (FORMAT.md).
+  static constexpr int64_t AddedLeaseUs(int64_t extension_us) {
+    return LeastLocalUs(extension_us * 17 / 15);
+  }
 
   bool is_answer = false;
   uint64_t number = 0;  // an answer has that of the coalesced heartbeat
@@ -37,7 +42,7 @@ struct CoalescedHeartbeat {
   Incarnation to{};
   // Ascending. In an answer: those of the coalesced heartbeat in which the other node is not followed.
   std::vector<LedGroup> groups{};
-  int64_t extension_us = 0;  // the lease is this much longer than usual, because the node is far
+  int64_t extension_us = 0;  // makes promise and lease longer, because the node is far
   bool operator==(const CoalescedHeartbeat&) const = default;
 };
 

@@ -65,8 +65,9 @@ void GroupTable::Restore(GroupId group, Recovered recovered, MonoUs now) {
   }
   Replica* const replica = Put(group, std::move(recovered), now);
   // The former process may have granted an extended lease.
+  const int64_t added_us = CoalescedHeartbeat::AddedLeaseUs(CoalescedHeartbeat::kExtensionUsMax);
   if (!options_.planted.Has(PlantedBug::kPromiseForgottenAtRestart))
-    replica->Promise(options_.lease_us + CoalescedHeartbeat::kExtensionUsMax, now);
+    replica->Promise(options_.lease_us + added_us, now);
 }
 
 void GroupTable::Found(GroupId group, const Membership& membership, MonoUs now) {

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "cluster/clock_rates.h"
 #include "cluster/ids.h"
 #include "cluster/planted_bug.h"
 #include "cluster/raft/disk_progress.h"
@@ -24,8 +25,8 @@ struct ReplicaOptions {
   int64_t heartbeat_us = 50'000;
   int64_t election_us = 1'000'000;  // the election timeout
   int64_t stagger_us = 100'000;     // between the timeouts of two voters
-  int64_t lease_us = 300'000;
-  int64_t promise_us = 340'000;     // > lease_us by the largest ratio of two clocks' rates
+  int64_t promise_us = 340'000;     // in which a voter that has heard the leader elects nobody
+  int64_t lease_us = LeastLocalUs(promise_us);
   int64_t quiesce_us = 1'000'000;   // without requests before the group is quiescent
   int64_t retransmit_us = 150'000;  // without progress before entries are sent again
   int64_t snapshot_us = 5'000'000;  // before a snapshot is sent again

@@ -88,5 +88,25 @@ TEST_CASE("coalesced heartbeats keep a lease that no heartbeat renews, and only 
   CHECK(leader.leader_state().lease().until() == now + ReplicaOptions().lease_us);
 }
 
+TEST_CASE("a lease by the slowest clock ends before its promise by the fastest") {
+  // Linux lets a time daemon slew a clock by a tenth.
+  const auto by_fastest = [](int64_t slowest_us) { return slowest_us * 11 / 9; };
+  CHECK(by_fastest(LeastLocalUs(200'000)) < 200'000);
+  for (const int64_t extension_us : {0L, 80'000L, CoalescedHeartbeat::kExtensionUsMax}) {
+    CAPTURE(extension_us);
+    TinyCluster cluster(3, 0);
+    Replica& voter = cluster.at(cluster.RunUntilAnyPrimary() % 3 + 1);
+    const int64_t lease_us =
+        ReplicaOptions().lease_us + CoalescedHeartbeat::AddedLeaseUs(extension_us);
+    const MonoUs now = cluster.now();
+    voter.Promise(lease_us, now);
+    CHECK(voter.PromiseHolds(now + by_fastest(lease_us)));
+    // The promise is part of the protocol (FORMAT.md).
+    const MonoUs promised_until = now + 340'000 + extension_us * 17 / 15;
+    CHECK(voter.PromiseHolds(promised_until - 10));
+    CHECK_FALSE(voter.PromiseHolds(promised_until));
+  }
+}
+
 }  // namespace
 }  // namespace torc::cluster

@@ -109,7 +109,7 @@ void ClusterWatch::CheckLeader(size_t machine, const Replica& replica) {
   // A learner promises too, and may be a voter before that has lapsed.
   if (std::ranges::any_of(replica.membership().voters, is_far) ||
       std::ranges::any_of(replica.membership().learners, is_far))
-    extension_us_ = CoalescedHeartbeat::kExtensionUsMax;
+    extension_us_ = CoalescedHeartbeat::AddedLeaseUs(CoalescedHeartbeat::kExtensionUsMax);
   if (!HoldsLease(machine, &replica)) return;
   const MonoUs now = world_->machines[machine].clock.Mono(world_->now());
   if (replica.leader_state().lease().until() >
