@@ -206,6 +206,9 @@ class SingleBackupTest(Backups):
     def test_formats_are_read_or_named(self):
         module = b"\xf7\x81" + bytes(8) + b"\x02\x02\x00"
         for content, status, text in ((b"VALKEY080\x16\x01h\x01\x01f\x01v" + b"\xff" * 8, 0, "1 keys"),
+                                      (b"VALKEY081\x16\x01h\x01\x01f\x01v" + b"\xff" * 8, 0, "1 keys"),
+                                      (b"VALKEY081\x17\x01k", 1, "key 'k' holds a path hash"),
+                                      (b"VCS\x01\x01\x00\x01", 1, "rdbcompression yes"),
                                       (b"REDIS0010" + module, 0, "module 'AAAAAAAAA' keeps beside the keys is left out"),
                                       (b"REDIS0099", 1, "version 0099"), (b"REDIS0014\x63\x01k", 1, "key 'k' holds"),
                                       (b"TORCBAK9", 1, "format TORCBAK9")):

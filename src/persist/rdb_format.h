@@ -12,7 +12,7 @@ namespace torc {
 
 // What Torc writes: the version of Redis 7.0, and where they stand alone, a hash with deadlines of
 // fields in that of Redis 7.4, a stream that remembers its producers in that of 8.6, an array in that
-// of 8.8. What it reads: 1 to 15 (Redis 8.10), and 80, which is Valkey's own.
+// of 8.8. What it reads: 1 to 15 (Redis 8.10), and Valkey's own 80 (9.0) and 81 (9.2).
 inline constexpr int kRdbVersionWritten = 10;
 inline constexpr int kRdbVersionOfDeadlines = 12;
 inline constexpr int kRdbVersionOfProducers = 13;
@@ -21,8 +21,12 @@ inline constexpr int kRdbVersionOfTemplates = 15;  // persist/hash_templates.h
 inline constexpr int kRdbVersionMin = 1;
 inline constexpr int kRdbVersionMax = 15;
 inline constexpr int kRdbVersionValkey = 80;
+inline constexpr int kRdbVersionValkeyMax = 81;
+constexpr bool IsRdbVersionOfValkey(int version) {
+  return version >= kRdbVersionValkey && version <= kRdbVersionValkeyMax;
+}
 constexpr bool IsRdbVersionRead(int version) {
-  return version <= kRdbVersionMax || version == kRdbVersionValkey;
+  return version <= kRdbVersionMax || IsRdbVersionOfValkey(version);
 }
 
 // How a file begins: REDIS and four digits, or VALKEY and three.
@@ -65,16 +69,16 @@ enum class RdbType : uint8_t {
   kStreamListpacks4 = 26,
   kStreamListpacks5 = 27,
   kArray = 28,
-  kHashDeadlinesValkey = 31,  // 22 in files of version 80; this number is Torc's, and in no file
+  kHashDeadlinesValkey = 31,  // 22 in Valkey's files; this number is Torc's, and in no file
 };
 inline constexpr uint8_t kRdbTypeMax = 31;
 inline constexpr uint8_t kRdbTypeUnknown = 32;
 // The type that a byte means in a file of this version.
 constexpr uint8_t RdbTypeIn(int version, uint8_t byte) {
-  if (version == kRdbVersionValkey && byte == 22) {
+  if (IsRdbVersionOfValkey(version) && byte == 22) {
     return static_cast<uint8_t>(RdbType::kHashDeadlinesValkey);
   }
-  const uint8_t last = version == kRdbVersionValkey ? 21 : 28;
+  const uint8_t last = IsRdbVersionOfValkey(version) ? 21 : 28;
   return byte <= last ? byte : kRdbTypeUnknown;
 }
 

@@ -132,17 +132,20 @@ bool RdbLoader::ReadMagic() {
   if (!reader_->ok()) return false;
   const bool valkey = StartsWith(magic, "VALKEY");
   if (!valkey && !StartsWith(magic, "REDIS")) {
-    reader_->Fail("this is no RDB file: it begins with neither REDIS nor VALKEY");
+    reader_->Fail(
+        StartsWith(magic, "VCS")
+            ? "Valkey has compressed it as a whole: save it again there with `rdbcompression yes`"
+            : "this is no RDB file: it begins with neither REDIS nor VALKEY");
     return false;
   }
   const std::string_view digits = RdbVersionDigits(magic);
   const size_t digits_at = std::min(digits.find_first_not_of('0'), digits.size());
   stats_.version = static_cast<int>(ParseInt64(digits.substr(digits_at)).value_or(0));
   if (stats_.version < kRdbVersionMin || !IsRdbVersionRead(stats_.version) ||
-      valkey != (stats_.version == kRdbVersionValkey)) {
-    reader_->Fail(Format("RDB version %s is neither one of %d to %d nor Valkey's %d",
-                         Escaped(digits).c_str(), kRdbVersionMin, kRdbVersionMax,
-                         kRdbVersionValkey));
+      valkey != IsRdbVersionOfValkey(stats_.version)) {
+    reader_->Fail(Format("RDB version %s is neither one of %d to %d nor of Valkey's %d to %d",
+                         Escaped(digits).c_str(), kRdbVersionMin, kRdbVersionMax, kRdbVersionValkey,
+                         kRdbVersionValkeyMax));
   }
   if (stats_.version < 5 || !options_.verify_checksum) reader_->DisableChecksum();
   return reader_->ok();
@@ -198,7 +201,7 @@ void RdbLoader::ReadOpcode(uint8_t opcode) {
       for (int i = 0; i < 3; ++i) reader_->Length();
       return;
     case RdbOpcode::kKeyMeta:
-      reader_->Fail(stats_.version == kRdbVersionValkey
+      reader_->Fail(IsRdbVersionOfValkey(stats_.version)
                         ? "it was saved while slots moved to that node: save it again afterwards"
                         : "a key has data of a module beside its value");
       return;
@@ -345,9 +348,11 @@ void RdbLoader::ReadEnd() {
 const TypeOps* RdbLoader::OpsFor(uint8_t byte) {
   const uint8_t rdb_type = HashTemplates::PlainTypeOf(stats_.version, byte);
   if (const TypeOps* ops = OpsOfRdbValue(*types_, rdb_type, *reader_)) return ops;
-  const std::string shown = ShownData(key_);
-  reader_->Fail(Format("key '%s' holds a %s, which this version of Torc cannot load", shown.c_str(),
-                       RdbTypeName(byte).c_str()));
+  constexpr uint8_t kPathHashOfValkey = 23;
+  const bool is_path_hash = IsRdbVersionOfValkey(stats_.version) && byte == kPathHashOfValkey;
+  const std::string type = is_path_hash ? "path hash" : RdbTypeName(byte);
+  reader_->Fail(Format("key '%s' holds a %s, which this version of Torc cannot load",
+                       ShownData(key_).c_str(), type.c_str()));
   return nullptr;
 }
 

@@ -164,18 +164,20 @@ TEST_CASE("files of Redis 7.4 and of Valkey 9 bring their deadlines; type 22 is 
     writer.String("f");
     writer.String("v");
   });
-  const std::string valkey = file("VALKEY080", [](RdbWriter& writer) {
+  const auto write_as_valkey = [](RdbWriter& writer) {
     writer.String("f");
     writer.String("v");
     writer.MsTime(int64_t{1} << 41);
-  });
-  for (const std::string& bytes : {redis, valkey}) {
+  };
+  const std::string valkey = file("VALKEY080", write_as_valkey);
+  const std::string valkey_9_2 = file("VALKEY081", write_as_valkey);
+  for (const std::string& bytes : {redis, valkey, valkey_9_2}) {
     Loaded loaded(bytes, 1'700'000'000'000);
     CHECK(loaded.status.message() == "");
     CHECK(loaded.engine.Run("HGET h f") == "\"v\"");
     CHECK(loaded.engine.Run("HPEXPIRETIME h FIELDS 1 f") == "[2199023255552]");
   }
-  for (const char* magic : {"REDIS0016", "REDIS0080", "VALKEY081", "VALKEY012"}) {
+  for (const char* magic : {"REDIS0016", "REDIS0080", "REDIS0081", "VALKEY082", "VALKEY012"}) {
     std::string other = redis;
     other.replace(0, 9, magic);
     CHECK_FALSE(Loaded(other, 1'700'000'000'000).status.ok());
