@@ -37,7 +37,7 @@ torc_peer_test(TORC_REDIS_8_8 redis_import_from_redis_8 python3 ${here}/import/i
 torc_peer_test(TORC_VALKEY_9_1 redis_differential_valkey_9 ${compare} --commands 50000 --epoch 10000 --groups valkey-9)
 torc_peer_test(TORC_VALKEY_9_1 redis_cluster_peer_valkey_9 python3 ${here}/cluster/peer_test.py ${ours} --peer PEER)
 torc_peer_test(TORC_VALKEY_9_1 redis_import_from_valkey_9 python3 ${here}/import/import_test.py ${ours}
-  --peer ${TORC_REDIS_SERVER} -k every_format_of_streams)
+  --peer ${TORC_REDIS_SERVER} -k every_format_of_streams -k a_valkey_whose)
 foreach(what replication backup)
   torc_peer_test(TORC_VALKEY_9_1 redis_${what}_valkey_9 python3 ${here}/${what}/${what}_test.py ${ours}
     --peer ${TORC_REDIS_SERVER} -k a_valkey_whose)

@@ -224,6 +224,9 @@ class SingleBackupTest(Backups):
             self.run_tool("save", place(source), self.file)
             self.run_tool("restore", self.file, place(target))
             self.assertEqual(*(node.ask("HPEXPIRETIME", "hash", "FIELDS", 1, "a") for node in (source, target)))
+            self.run_tool("save", place(target), self.file)
+            self.run_tool("restore", self.file, place(source), "--replace")
+            self.assertEqual(*(node.ask("HPEXPIRETIME", "hash", "FIELDS", 1, "a") for node in (source, target)))
 
     def test_a_copy_that_was_begun_for_another_is_not_taken(self):
         source = self.node()

@@ -13,6 +13,7 @@ import sys
 import tempfile
 import threading
 import time
+import unittest
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "support"))
@@ -404,6 +405,24 @@ class SingleImportTest(NodesTest):
         target.ask("HPERSIST", "hash", "FIELDS", 1, "b")
         target.ask("XCLAIM", "stream", "g", "other", 0, "1-1")
         self.assertIn("different keys: 2", run.cut_over(is_right=False))
+
+    @unittest.skipUnless("TORC_VALKEY_9_1" in os.environ, "the variable names a valkey-server")
+    def test_the_way_back_to_a_valkey_whose_fields_have_deadlines(self):
+        source, target = self.node(), self.node(os.environ["TORC_VALKEY_9_1"])
+        rng = random.Random(9)
+        values = ["", 7, -300, 1 << 20, 1 << 40, "v" * 70, "ab" * 20_000, rng.randbytes(100), rng.randbytes(20_000)]
+        hashes = {f"hash:{count}": [f"f{index}" if index % 2 else index for index in range(count)] for count in (1, 9, 70, 700)}
+        for key, names in hashes.items():
+            source.ask("HSET", key, *(word for index, name in enumerate(names) for word in (name, values[index % len(values)])))
+            for name in names[::3]:
+                source.ask("HPEXPIRE", key, 10**7 + rng.randrange(10**rng.randrange(1, 12)), "FIELDS", 1, name)
+        run = Run(self, source.port, target.port, "--verify")
+        run.await_told("changes follow")
+        source.ask("HEXPIRE", "hash:9", 9999, "FIELDS", 1, "f1")
+        run.cut_over()
+        for key, names in hashes.items():
+            self.assertEqual(*([node.ask("HMGET", key, *names), node.ask("HPEXPIRETIME", key, "FIELDS", len(names), *names)]
+                               for node in (source, target)))
 
     def test_a_value_that_the_target_cannot_load_is_named_and_leaves_no_older_one(self):
         source, target = self.node(), self.node(replicas.PEER)

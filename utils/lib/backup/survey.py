@@ -94,7 +94,8 @@ class Trial:
                 if not any(why.startswith(ELSEWHERE) for why in errors.values()):
                     break
             return errors
-        payloads = {key: payload for key, payload in zip(keys, link.ask_all(pack("DUMP", key) for key in keys)) if payload}
+        payloads = {key: target.own_form(payload) if isinstance(payload, bytes) else payload
+                    for key, payload in zip(keys, link.ask_all(pack("DUMP", key) for key in keys)) if payload}
         for key, payload in payloads.items():
             if len(payload) > VALUE_BYTES_MAX:
                 refuse(key, "its value takes more than 512 MB")

@@ -109,6 +109,12 @@ class Copier:
         elif len(payload) > VALUE_BYTES_MAX:
             self.target.refused[self.db, key] = "its value takes more than 512 MB"
         else:
+            try:
+                payload = self.target.own_form(payload)
+            except OSError as error:
+                self.target.primaries, self.target.trouble = None, str(error)
+                self.again.add(key)
+                return
             size = len(payload)
             if size > LARGE_BYTES:
                 self.large[key] = size

@@ -7,7 +7,8 @@ from contextlib import closing
 from dataclasses import dataclass, field
 from typing import Iterable, Iterator
 
-from copying.link import Address, Link, Reply, ReplyError, databases_of, pack, scan
+from copying import valkey_payload
+from copying.link import Address, Link, Reply, ReplyError, databases_of, info_of, pack, scan
 from copying.primaries import Place, Primaries, slot_of
 
 # What passes: the node does not lead the key now, or cannot write at present.
@@ -50,6 +51,7 @@ class Target:
         self.unsent: list[tuple[bytes, ReplyError]] = []
         self.trouble = ""  # why keys had to be sent again at last
         self.db = 0  # of what was written last
+        self.is_valkey: bool | None = None  # None: nobody has needed to know
         self.refused: dict[tuple[int, bytes], str] = {}  # database and key of what the target will not take, and its reason
 
     def close(self) -> None:
@@ -64,6 +66,15 @@ class Target:
         if self.primaries is None:
             self.primaries = self.place.find()
         return self.primaries
+
+    def own_form(self, payload: bytes) -> bytes:
+        """A payload of DUMP as the target reads it. An OSError: the target cannot be asked what it is."""
+        if not valkey_payload.has_field_deadlines(payload):
+            return payload
+        if self.is_valkey is None:
+            with closing(Link(self.find().told_by, self.login, ANSWER_S)) as link:
+                self.is_valkey = "valkey_version" in info_of(link, "server")
+        return valkey_payload.for_valkey(payload) if self.is_valkey else payload
 
     def write(self, db: int, commands: Commands) -> None:
         """Sends them; finish() has to follow."""
