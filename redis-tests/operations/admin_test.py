@@ -5,6 +5,7 @@ admin_test.py --server PATH [unittest's arguments]
 """
 import os
 import re
+import shutil
 import subprocess
 import sys
 
@@ -12,8 +13,17 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "cluster"))
 import cluster_test  # noqa: E402
 import side_by_side  # noqa: E402
+from certificates import Certificates  # noqa: E402
 from free_ports import free_port  # noqa: E402
 from server_under_test import Server, take_flags  # noqa: E402
+
+STRICT_BY_DEFAULT = """import ssl
+def create(create_lenient=ssl.create_default_context, **options):
+    context = create_lenient(**options)
+    context.verify_flags |= ssl.VERIFY_X509_STRICT
+    return context
+ssl.create_default_context = create
+"""
 
 
 def admin(*arguments, **environment):
@@ -64,6 +74,7 @@ class Failing(Operated):
         self.comes_to_say(3, rf"(?s){at(first)} +gone.*is gone.*Start it", "status", f"{at(first)},{at(second)}")
         second.kill()
         self.comes_to_say(4, "16 down", "status", at(third))
+        self.says(0, "Only the node.*the cluster is down", "report", at(third))
         command = self.comes_to_say(4, r"(?s)(continues from the copy.*){16}--confirm", "recover", at(third)).splitlines()[-1]
         self.says(1, "not the token", "recover", at(third), "--confirm", "0")
         self.says(0, "All partitions are served", *command.split()[1:])
@@ -129,6 +140,33 @@ class Alone(Operated):
         self.says(1, "NOAUTH.*TORC_PASSWORD", "status", at(node))
         self.says(1, "WRONGPASS", "status", at(node), TORC_PASSWORD="other")
         self.says(0, r"well +16384 .* yes", "status", at(node), TORC_PASSWORD="open sesame")
+        self.says(0, "bytes of data", "backup", at(node), self.cluster.folder, TORC_PASSWORD="open sesame")
+        server = Server(cluster_test.SERVER)
+        self.addCleanup(server.stop)
+        self.says(1, f"WRONGPASS.*TORC_TO_PASSWORD.*{at(node)}", "import", at(server), at(node), TORC_TO_PASSWORD="other")
+        self.says(1, f"NOAUTH.*TORC_FROM_PASSWORD.*{at(node)}", "import", at(node), at(server), TORC_PASSWORD="open sesame")
+        password_file = os.path.join(self.cluster.folder, "password")
+        with open(password_file, "wb") as file:
+            file.write(b"\xe4\n")
+        self.says(1, "WRONGPASS", "status", at(node), "--password-file", password_file)
+        self.says(1, "password is no file of certificates", "status", at(node), "--cacert", password_file)
+        self.link(server.port).call("CONFIG", "SET", "requirepass", b"\xe4")
+        self.says(0, "primary", "status", at(server), "--password-file", password_file)
+        for option in ("--memory", "--network"):
+            self.says(2, f"{option} is 64 .*give a unit", "plan", "--keys", "1e6", "--ops", "1", option, "64")
+
+    def test_an_authority_is_taken_as_the_server_takes_it(self):
+        files, port = Certificates(), free_port()
+        self.addCleanup(shutil.rmtree, files.folder)
+        server = Server(cluster_test.SERVER)
+        self.addCleanup(server.stop)
+        self.link(server.port).call("CONFIG", "SET", "tls-cert-file", files["server.crt"], "tls-key-file", files["server.key"],
+                                    "tls-auth-clients", "no", "tls-port", port)
+        # The default of Python 3.13, for those before it.
+        with open(files["sitecustomize.py"], "w", encoding="ascii") as file:
+            file.write(STRICT_BY_DEFAULT)
+        self.says(0, "primary", "status", f"127.0.0.1:{port}", "--cacert", files["ca.crt"], PYTHONPATH=files.folder)
+        self.says(1, "verify failed", "status", f"127.0.0.1:{port}", "--cacert", files["other.crt"])
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
 """A connection to a server that speaks the Redis protocol, for the tools that work beside one."""
 from __future__ import annotations
 
+import os
 import re
 import secrets
 import select
@@ -50,6 +51,7 @@ class Login:
     user: str | None = None
     password: str | None = None
     tls: ssl.SSLContext | None = None
+    given_by: str = ""  # the options for the password, to name when it is refused
 
 
 def pack(*words: bytes | str | float) -> bytes:
@@ -80,7 +82,7 @@ class Link:
             if login.tls is not None:
                 self.socket = login.tls.wrap_socket(self.socket, server_hostname=address.host)
             if login.password is not None:
-                self.ask("AUTH", *([login.user] if login.user else []), login.password)
+                self.ask("AUTH", *([login.user] if login.user else []), os.fsencode(login.password))
         except BaseException:
             self.close()
             raise
@@ -94,9 +96,12 @@ class Link:
     def ask(self, *words: bytes | str | int) -> Reply:
         self.send(pack(*words))
         reply = self.read()
-        if isinstance(reply, ReplyError):
-            raise reply
-        return reply
+        if not isinstance(reply, ReplyError):
+            return reply
+        if words[0] == "AUTH" or str(reply).startswith("NOAUTH"):
+            given_by = f" ({self.login.given_by})" if self.login.given_by else ""
+            raise ReplyError(f"{reply}{given_by} at {self.address}")
+        raise reply
 
     def ask_all(self, commands: Iterable[bytes]) -> list[Reply]:
         """Packed commands in one go; errors are among the replies."""
@@ -204,9 +209,13 @@ class Link:
         self.at = 0
 
 
+def fields_of(text: bytes) -> dict[str, str]:
+    """Of INFO or CLUSTER INFO."""
+    return dict(line.decode(errors="replace").split(":", 1) for line in text.splitlines() if b":" in line)
+
+
 def info_of(link: Link, *sections: str) -> dict[str, str]:
-    lines = link.ask("INFO", *sections).decode(errors="replace").splitlines()
-    return dict(line.split(":", 1) for line in lines if ":" in line)
+    return fields_of(link.ask("INFO", *sections))
 
 
 def count_keys(link: Link) -> Counts:

@@ -43,7 +43,7 @@ def addresses(text: str) -> list[Address]:
 def add_login(parser: argparse.ArgumentParser, side: str, place: str) -> None:
     """`side`: what the options begin with, if anything."""
     group = parser.add_argument_group(f"to get into the {place}")
-    prefix = f"--{side}-" if side else "--"
+    prefix = _prefix(side)
     group.add_argument(prefix + "user", metavar="NAME")
     group.add_argument(prefix + "password-file", metavar="FILE",
                        help=f"its first line; or the environment's {_variable(side)}: a command line is for all to see")
@@ -53,22 +53,39 @@ def add_login(parser: argparse.ArgumentParser, side: str, place: str) -> None:
     group.add_argument(prefix + "key", metavar="FILE")
 
 
-def login(options: argparse.Namespace, side: str) -> Login:
+def login(options: argparse.Namespace, side: str, is_only_side: bool = False) -> Login:
+    """`is_only_side`: no other server is involved, so TORC_PASSWORD can only mean this one."""
     user, file, wants_tls, authority, certificate, key = (
-        getattr(options, f"{side}_{what}" if side else what) for what in ("user", "password_file", "tls", "cacert", "cert", "key"))
-    context = None
-    if wants_tls or authority or certificate:
-        for path in filter(None, (authority, certificate, key)):
-            os.stat(path)  # ssl would not name a file that is missing
-        context = ssl.create_default_context(cafile=authority)
-        context.check_hostname = authority is None  # an authority of one's own signs nothing else
-        if certificate:
-            context.load_cert_chain(certificate, key)
-    password = os.environ.get(_variable(side))
+        getattr(options, f"{side}_{what}" if side else what)
+        for what in ("user", "password_file", "tls", "cacert", "cert", "key"))
+    context = _tls_context(authority, certificate, key) if wants_tls or authority or certificate else None
+    password = os.environ.get(_variable(side), os.environ.get(_variable("")) if is_only_side else None)
     if file:
-        with open(file, encoding="utf-8") as text:
-            password = text.readline().rstrip("\r\n")
-    return Login(user, password, context)
+        with open(file, "rb") as lines:  # a password is any bytes
+            password = os.fsdecode(lines.readline().rstrip(b"\r\n"))
+    return Login(user, password, context, f"{_prefix(side)}password-file, or {_variable(side)}")
+
+
+def _tls_context(authority: str | None, certificate: str | None, key: str | None) -> ssl.SSLContext:
+    for path in filter(None, (authority, certificate, key)):
+        os.stat(path)  # ssl names no file in its errors
+    try:
+        context = ssl.create_default_context(cafile=authority)
+    except ssl.SSLError as error:
+        raise OSError(f"{authority} is no file of certificates in PEM: {error}") from None
+    # As the server and redis-cli. From Python 3.13 on the default refuses an authority as `openssl req -x509` makes it.
+    context.verify_flags &= ~ssl.VERIFY_X509_STRICT
+    context.check_hostname = authority is None  # an authority of one's own signs nothing else
+    if certificate:
+        try:
+            context.load_cert_chain(certificate, key)
+        except ssl.SSLError as error:
+            raise OSError(f"{certificate} and {key or 'its key'} are no certificate and its key in PEM: {error}") from None
+    return context
+
+
+def _prefix(side: str) -> str:
+    return f"--{side}-" if side else "--"
 
 
 def _variable(side: str) -> str:

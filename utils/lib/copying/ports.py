@@ -87,7 +87,7 @@ def standalone_of(place: Place, need: str) -> Place:
     found, why = [], f"no node has a {directive}"
     for address in place.find().addresses:
         try:
-            with closing(Link(address, place.login)) as link:
+            with closing(Link(address, place.login, ANSWER_S)) as link:
                 info, given = info_of(link), (link.ask("CONFIG", "GET", directive) or [b"0"])[-1]
         except (OSError, ReplyError) as error:
             why = f"{address} does not tell its {directive} ({error}): name that port"

@@ -6,7 +6,7 @@ from contextlib import closing
 from dataclasses import dataclass
 from typing import Any, Iterator
 
-from copying.link import Address, Link, Login, Reply
+from copying.link import Address, Link, Login, Reply, fields_of
 from copying.ports import is_standalone_port, nodes_of
 from copying.primaries import ANSWER_S, Place
 
@@ -43,8 +43,7 @@ class Node:
 
     def fields(self, *words: str) -> dict[str, str]:
         """Of INFO or CLUSTER INFO."""
-        lines = self.ask(*words).decode(errors="replace").splitlines()
-        return dict(line.split(":", 1) for line in lines if ":" in line)
+        return fields_of(self.ask(*words))
 
     def health(self) -> dict[str, Any]:
         """CLUSTER HEALTH."""

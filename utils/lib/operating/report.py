@@ -5,10 +5,11 @@ five to ten minutes.
 """
 from __future__ import annotations
 
+from contextlib import suppress
 from typing import Any
 
-from copying.link import Address, Login, Reply
-from copying.ports import standalone_of
+from copying.link import Address, Login, Reply, ReplyError
+from copying.ports import nodes_of, standalone_of
 from copying.primaries import Place
 from copying.target import Refusal
 from operating import advice
@@ -50,6 +51,10 @@ def _with_all_figures(addresses: list[Address], login: Login) -> tuple[Node, str
         node = first_that_answers(addresses, login, keeps_standalone_port=True)
     except SingleServer as single:
         return single.server, f"The server {single.server.address}"
+    with suppress(Refusal, ReplyError):  # a port or a right is lacking
+        own = Node(nodes_of(Place([node.address], login)).known[0], login)
+        if own.health()["state"] == "down":
+            return own, f"Only the node {own.address} (the cluster is down: torc-admin status says why)"
     if node.fields("INFO", "cluster").get("cluster_enabled") == "0":
         return node, ""
     try:
