@@ -179,8 +179,11 @@ void ObjectIdletime(CommandContext& context, ArgCursor args) {
   const Entry* entry = ObjectEntry(context, key);
   if (entry == nullptr) return;
   AccessClock& clock = context.Owner(key).pools().ClockOf(context.session.db, key.text);
-  if (clock.kind() == ClockKind::kLfu || clock.kind() == ClockKind::kS3Fifo) {
-    return context.reply.Error(errors::kLfuSelected);
+  if (clock.kind() == ClockKind::kLfu) return context.reply.Error(errors::kLfuSelected);
+  if (clock.kind() == ClockKind::kS3Fifo) {
+    return context.reply.Error(
+        "ERR An S3-FIFO maxmemory policy is selected, idle time not tracked. OBJECT FREQ returns 0 "
+        "for a key that was not used lately.");
   }
   context.reply.Integer(clock.IdleMs(*entry) / 1000);
 }
@@ -203,6 +206,8 @@ void ObjectFreq(CommandContext& context, ArgCursor args) {
   const Entry* entry = ObjectEntry(context, key);
   if (entry == nullptr) return;
   AccessClock& clock = context.Owner(key).pools().ClockOf(context.session.db, key.text);
+  if (clock.kind() == ClockKind::kS3Fifo)
+    return context.reply.Integer(S3Fifo::Uses(entry->clock()));
   if (clock.kind() != ClockKind::kLfu) {
     return context.reply.Error(errors::kLfuNotSelected);
   }

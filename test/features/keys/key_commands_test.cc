@@ -161,6 +161,19 @@ TEST_CASE("OBJECT tells idle time under LRU and a count under LFU") {
   CHECK(engine.Run("OBJECT IDLETIME f").substr(0, 14) == "(error) ERR An");
 }
 
+TEST_CASE("under S3-FIFO OBJECT FREQ counts recent uses, and IDLETIME names the policy") {
+  EngineHarness engine;
+  engine.Run("CONFIG SET maxmemory-policy allkeys-s3fifo");
+  engine.Tick();
+  engine.Run("SET k v");
+  CHECK(engine.Run("OBJECT FREQ k") == "0");
+  engine.Run("GET k");
+  CHECK(engine.Run("OBJECT FREQ k") == "1");
+  for (int i = 0; i < 5; ++i) engine.Run("GET k");
+  CHECK(engine.Run("OBJECT FREQ k") == "3");
+  CHECK(engine.Run("OBJECT IDLETIME k").starts_with("(error) ERR An S3-FIFO"));
+}
+
 TEST_CASE("a key of many kilobytes and an empty one are keys like others") {
   EngineHarness engine;
   const std::string long_key(70000, 'k');
