@@ -155,11 +155,18 @@ void ReplaceGlobals(lua_State* lua) {
   lua_replace(lua, LUA_GLOBALSINDEX);
 }
 
+// In the table of globals on the stack's top, `server` becomes Valkey's name for `redis`.
+void AddServerName(lua_State* lua) {
+  PushRawField(lua, -1, "redis");
+  PopIntoField(lua, "server");
+}
+
 void BuildLoadingGlobals(lua_State* lua) {
-  lua_createtable(lua, 0, 1);
+  lua_createtable(lua, 0, 2);
   PushLoadingLibrary(lua);
   MakeReadOnly(lua, /*strict=*/true);
   PopIntoField(lua, "redis");
+  AddServerName(lua);
   MakeStrict(lua);
   KeepInRegistry(lua, kLoadingGlobalsKey);
   lua_pop(lua, 1);
@@ -221,6 +228,7 @@ void BuildSandbox(LuaVm& vm) {
   PushJsonLibrary(lua);
   PopIntoField(lua, "cjson");
   ProtectLibraries(lua);
+  AddServerName(lua);
   ProtectStrings(lua);
   ReplaceGlobals(lua);
   if (vm.kind() == LuaVm::Kind::kFunctions) BuildLoadingGlobals(lua);

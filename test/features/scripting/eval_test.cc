@@ -8,6 +8,15 @@
 namespace torc {
 namespace {
 
+TEST_CASE_FIXTURE(Scripts, "server is Valkey's name for redis, in scripts and functions") {
+  CHECK(Eval("return rawequal(server, redis) and server.call('PING')") == "PONG");
+  CHECK(Eval("server.call = nil").starts_with("(error)"));
+  CHECK(engine.RunArgs({"FUNCTION", "LOAD",
+                        "#!lua name=one\nserver.register_function('f', function() return "
+                        "server.call('PING') end)"}) == "\"one\"");
+  CHECK(engine.Run("FCALL f 0") == "PONG");
+}
+
 TEST_CASE_FIXTURE(Scripts, "values become replies") {
   CHECK(Eval("return 3.99") == "3");
   CHECK(Eval("return -3.99") == "-3");
