@@ -49,6 +49,10 @@ class OneServer(unittest.TestCase):
                                  r'user="ops" db=0 ran acl|deluser "a\r\nb"',
                                  'user="ops" db=0 ran config|set "log-audit" "none"'])
 
+    def test_what_a_scrape_of_the_metrics_asks_has_no_line(self):
+        self.assertEqual(self.audit("POOL STATS", "POOL PREFIXES COUNT 20", "POOL CURVE", "POOL LIST", "LATENCY HISTOGRAM",
+                                    "LATENCY LATEST", "SLOWLOG LEN", "CLIENT LIST", "HOTKEYS GET", "ROLE", "LASTSAVE"), [])
+
     def test_a_flush_by_a_script_is_its_callers(self):
         self.assertEqual(self.audit("EVAL redis.call('FLUSHDB') 0"), ['user="default" db=0 ran flushdb'])
 

@@ -174,7 +174,7 @@ constexpr CommandSpec WorkloadSub(std::string_view name, Arity arity, std::strin
   CommandSpec spec = PoolSub(name, arity, flags | kStale, syntax, summary);
   spec.complexity = "O(N) with N the size of the samples, which is bounded";
   spec.tips = "NONDETERMINISTIC_OUTPUT";
-  return spec;
+  return With(kIsPolled, spec);
 }
 
 constexpr CommandSpec kPoolCurve =
