@@ -2,10 +2,10 @@
 
 namespace torc {
 
-// Torc's own version, and the Redis version whose behaviour it presents: client libraries choose
-// features by the latter (INFO redis_version, HELLO).
+// Torc's own version, and the latest Redis version whose commands it all has: client libraries
+// choose features by the latter (INFO redis_version, HELLO).
 inline constexpr const char* kTorcVersion = "0.2.0";
-inline constexpr const char* kRedisVersion = "7.2.4";
-inline constexpr int kRedisVersionNumber = 0x00070204;  // a byte each
+inline constexpr const char* kRedisVersion = "7.4.0";
+inline constexpr int kRedisVersionNumber = 0x00070400;  // a byte each
 
 }  // namespace torc

@@ -35,7 +35,7 @@ TEST_CASE("INFO has Redis's sections, in its order") {
 TEST_CASE("INFO has the fields that libraries and tools read") {
   EngineHarness engine;
   const std::string all = engine.Run("INFO all");
-  for (const std::string field : {"redis_version:7.2.",
+  for (const std::string field : {"redis_version:7.4.",
                                   "redis_mode:standalone",
                                   "loading:0",
                                   "maxmemory_policy:noeviction",

@@ -18,10 +18,10 @@ TEST_CASE("PING and ECHO answer what they are given") {
 TEST_CASE("HELLO tells what the server is and changes the protocol") {
   EngineHarness engine;
   CHECK(engine.Run("HELLO") ==
-        "[\"server\", \"redis\", \"version\", \"7.2.4\", \"proto\", 2, \"id\", 1, \"mode\", "
+        "[\"server\", \"redis\", \"version\", \"7.4.0\", \"proto\", 2, \"id\", 1, \"mode\", "
         "\"standalone\", \"role\", \"master\", \"modules\", []]");
   CHECK(engine.Run("HELLO 3 SETNAME me") ==
-        "{\"server\": \"redis\", \"version\": \"7.2.4\", \"proto\": 3, \"id\": 1, \"mode\": "
+        "{\"server\": \"redis\", \"version\": \"7.4.0\", \"proto\": 3, \"id\": 1, \"mode\": "
         "\"standalone\", \"role\": \"master\", \"modules\": []}");
   CHECK(engine.Run("CLIENT GETNAME") == "\"me\"");
   CHECK(engine.client().Wire("GET none") == "_\r\n");
