@@ -3,24 +3,10 @@
 #include <algorithm>
 
 #include "base/text.h"
+#include "resp/utf8.h"
 
 namespace torc {
 namespace {
-
-// How many bytes the character takes that begins the text; 0 if UTF-8 has none like that.
-size_t Utf8Bytes(std::string_view text) {
-  const auto at = [text](size_t i) { return static_cast<uint8_t>(text[i]); };
-  if (at(0) < 0x80) return 1;
-  const size_t size = at(0) >= 0xf0 ? 4 : at(0) >= 0xe0 ? 3 : 2;
-  if (at(0) < 0xc2 || at(0) > 0xf4 || text.size() < size) return 0;
-  for (size_t i = 1; i < size; ++i) {
-    if ((at(i) & 0xc0) != 0x80) return 0;
-  }
-  // Longer than need be, half of a UTF-16 pair, beyond the last character.
-  const bool wrong = (at(0) == 0xe0 && at(1) < 0xa0) || (at(0) == 0xed && at(1) >= 0xa0) ||
-                     (at(0) == 0xf0 && at(1) < 0x90) || (at(0) == 0xf4 && at(1) >= 0x90);
-  return wrong ? 0 : size;
-}
 
 bool IsDecimal(std::string_view text) {
   const size_t point = text.find('.');

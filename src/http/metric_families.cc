@@ -1,5 +1,7 @@
 #include "http/metric_families.h"
 
+#include "resp/utf8.h"
+
 namespace torc {
 namespace {
 
@@ -12,17 +14,20 @@ std::string_view KindName(MetricKind kind) {
 
 void MetricFamilies::Add(std::string_view name, MetricKind kind, std::string_view labels,
                          std::string_view value, std::string_view suffix) {
+  std::string series = std::string(name).append(suffix);
+  if (!labels.empty()) series.append("{").append(labels).append("}");
+  if (value.empty() || !series_.insert(series).second) return;
   const auto [at, is_new] = index_.try_emplace(std::string(name), families_.size());
-  if (is_new) families_.push_back({.name = std::string(name), .kind = kind, .samples = {}});
-  std::string& out = families_[at->second].samples;
-  out.append(name).append(suffix);
-  if (!labels.empty()) out.append("{").append(labels).append("}");
-  out.append(" ").append(value).append("\n");
+  if (is_new)
+    families_.push_back({.name = std::string(name), .kind = kind, .help = help_, .samples = {}});
+  families_[at->second].samples.append(series).append(" ").append(value).append("\n");
 }
 
 std::string MetricFamilies::Text() const {
   std::string out;
   for (const Family& family : families_) {
+    if (!family.help.empty())
+      out.append("# HELP ").append(family.name).append(" ").append(family.help).append("\n");
     out.append("# TYPE ").append(family.name).append(" ").append(KindName(family.kind));
     out.append("\n").append(family.samples);
   }
@@ -32,9 +37,9 @@ std::string MetricFamilies::Text() const {
 std::string Label(std::string_view name, std::string_view value) {
   std::string out(name);
   out += "=\"";
-  for (const char c : value) {
+  for (const char c : Utf8Line(value)) {
     if (c == '"' || c == '\\') out += '\\';
-    out += c >= ' ' && c <= '~' ? c : '?';
+    out += c;
   }
   return out + "\"";
 }

@@ -56,16 +56,18 @@ class MetricsWriter {
 
   std::string Write(int64_t now_unix_s) {
     const InfoFields info = ReadInfoFields(replies_[kInfo].text);
+    out_.Describe("From INFO.");
     out_.Add("redis_up", kGauge, {}, "1");
     Instance(info, now_unix_s);
     Named(info, Gauges(), kGauge);
     Named(info, Counters(), kCounter);
+    out_.Describe("From INFO.");
     Databases(info);
     for (const auto& [name, value] : info) Numbered(name, value);
     Evictions(info);
     Tasks(info);
-    Slots();
     Primary(info);
+    Slots();
     Commands();
     Histograms();
     Spikes();
@@ -98,6 +100,7 @@ class MetricsWriter {
       const auto field = fields.find(name.field);
       if (field == fields.end()) continue;
       if (const auto value = Value(field->second, name.scale)) {
+        out_.Describe("From the field " + std::string(name.field) + ".");
         out_.Add(name.metric, kind, {}, *value);
       }
     }
@@ -194,6 +197,7 @@ class MetricsWriter {
 
   void Slots() {
     constexpr std::string_view kPrefix = "slotstat_";
+    out_.Describe("From INFO slotstats.");
     for (const auto& [name, figures] : ReadInfoFields(replies_[kSlotStats].text)) {
       if (!StartsWith(name, kPrefix)) continue;
       const std::string label = Label("slot", name.substr(kPrefix.size()));
@@ -238,6 +242,7 @@ class MetricsWriter {
   void Commands() {
     constexpr std::string_view kOfCommand = "cmdstat_";
     constexpr std::string_view kOfLatency = "latency_percentiles_usec_";
+    out_.Describe("From INFO commandstats and latencystats.");
     const InfoFields percentiles = ReadInfoFields(replies_[kLatencyStats].text);
     for (const auto& [name, figures] : ReadInfoFields(replies_[kCommandStats].text)) {
       const std::string_view command = name.substr(std::min(kOfCommand.size(), name.size()));
@@ -280,6 +285,7 @@ class MetricsWriter {
   void Histograms() {
     constexpr std::string_view kName = "redis_commands_latencies_usec";
     constexpr auto kKind = MetricKind::kHistogram;
+    out_.Describe("From LATENCY HISTOGRAM.");
     const std::vector<Reply>& commands = replies_[kHistograms].elements;
     for (size_t i = 0; i + 1 < commands.size(); i += 2) {
       const std::string label = Label("cmd", commands[i].text);
@@ -298,6 +304,7 @@ class MetricsWriter {
   }
 
   void Spikes() {
+    out_.Describe("From LATENCY LATEST.");
     for (const Reply& event : replies_[kLatestSpikes].elements) {
       if (event.elements.size() < 3) continue;
       const std::string label = Label("event_name", event.elements[0].text);
@@ -314,6 +321,7 @@ class MetricsWriter {
     const bool has_last = !entries.empty() && entries[0].elements.size() > 2;
     const int64_t id = has_last ? entries[0].elements[0].integer : 0;
     const int64_t us = has_last ? entries[0].elements[2].integer : 0;
+    out_.Describe("From SLOWLOG.");
     out_.Add("redis_slowlog_length", kGauge, {}, std::to_string(replies_[kSlowlogLength].integer));
     out_.Add("redis_slowlog_last_id", kGauge, {}, std::to_string(id));
     out_.Add("redis_last_slow_execution_duration_seconds", kGauge, {},
@@ -326,6 +334,7 @@ class MetricsWriter {
     const InfoFields fields = ReadInfoFields(replies_[kClusterInfo].text);
     Named(fields, Gauges(), kGauge);
     Named(fields, Counters(), kCounter);
+    out_.Describe("From CLUSTER INFO.");
     for (const auto& [name, value] : fields) {
       const auto is_named = [field = name](const MetricName& known) {
         return known.field == field;

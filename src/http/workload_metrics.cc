@@ -1,11 +1,11 @@
 #include "http/workload_metrics.h"
 
 #include <algorithm>
-#include <set>
 #include <string>
 #include <string_view>
 
 #include "base/text.h"
+#include "resp/utf8.h"
 #include "store/workload/hit_curve.h"
 
 namespace torc {
@@ -46,6 +46,7 @@ void AddStatsOf(const Reply& stats, const std::string& family, const std::string
 }  // namespace
 
 void AddPoolStatsMetrics(const Reply& stats, MetricFamilies* out) {
+  out->Describe("From POOL STATS.");
   AddReplyGauge("torc_recent_seconds", {}, MemberOf(stats, "seconds"), out);
   AddReplyGauge("torc_recent_hits", {}, MemberOf(stats, "hits"), out);
   AddStatsOf(stats, "torc_", {}, out);
@@ -56,15 +57,13 @@ void AddPoolStatsMetrics(const Reply& stats, MetricFamilies* out) {
 void AddPrefixMetrics(const Reply& prefixes, MetricFamilies* out) {
   // The name of a smaller family may be all or most of a key.
   constexpr int64_t kFamilyKeysMin = 10;
-  std::set<std::string> known;
+  out->Describe("From POOL PREFIXES.");
   for (const Reply& row : prefixes.elements) {
     const std::string& prefix = MemberOf(row, "prefix").text;
     const bool is_family = prefix.contains('*') && MemberOf(row, "keys").integer >= kFamilyKeysMin;
     if (!is_family && prefix != "*") continue;
     const std::string labels = Label("db", "db" + std::to_string(MemberOf(row, "db").integer)) +
-                               "," + Label("prefix", Escaped(prefix));
-    // Prometheus refuses a page that has a series twice.
-    if (!known.insert(labels).second) continue;
+                               "," + Label("prefix", Utf8Line(prefix, "\\"));
     AddReplyGauge("torc_prefix_keys", labels, MemberOf(row, "keys"), out);
     AddReplyGauge("torc_prefix_bytes", labels, MemberOf(row, "bytes"), out);
     AddReplyGauge("torc_prefix_recent_hits", labels, MemberOf(row, "hits"), out);

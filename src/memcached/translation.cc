@@ -88,7 +88,8 @@ void Translation::Stats(Awaited awaited, std::string_view group) {
     AppendCommand({"CONFIG", "RESETSTAT"});
     awaited.operation = Operation::kResetStats;
   } else {
-    AppendCommand({"INFO", "server", "clients", "memory", "stats", "cpu", "keyspace", "memcached"});
+    AppendCommand({"INFO", "server", "clients", "memory", "stats", "cpu", "cluster", "keyspace",
+                   "memcached"});
     awaited.operation = Operation::kStats;
   }
   Expect(awaited, {group});

@@ -22,7 +22,7 @@ std::string_view PrimaryLink::StateName() const {
 
 void PrimaryLink::WriteInfo(InfoWriter& out) const {
   const int64_t now_ns = NowNs();
-  out.Field("master_host", host_);
+  out.Field("master_host", InfoText(host_));
   out.Field("master_port", port_);
   out.Field("master_link_status", follows() ? "up" : "down");
   out.Field("master_last_io_seconds_ago", follows() ? (now_ns - heard_ns_) / kNsPerS : int64_t{-1});

@@ -445,7 +445,7 @@ void ReplicaService::WriteInfo(InfoWriter& out, int64_t now_ms) const {
       acknowledged = std::min(acknowledged.value_or(parts_.stream->end()), replica.acknowledged);
     out.Field(
         Format("slave%d", number++),
-        Format("ip=%s,port=%lld,state=%s,offset=%llu,lag=%lld", address.host.c_str(),
+        Format("ip=%s,port=%lld,state=%s,offset=%llu,lag=%lld", InfoText(address.host).c_str(),
                static_cast<long long>(address.port), std::string(StateName(replica.phase)).c_str(),
                static_cast<unsigned long long>(replica.acknowledged),
                static_cast<long long>(follows ? (now_ms - replica.heard_ms) / kMsPerS : 0)));

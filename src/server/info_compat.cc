@@ -18,7 +18,7 @@ constexpr uint64_t kLruClockMask = (1U << 24) - 1;
 std::string TcpListener(std::string_view name, const std::vector<std::string>& addresses,
                         int64_t port) {
   std::string text = "name=" + std::string(name);
-  for (const std::string& address : addresses) text += ",bind=" + address;
+  for (const std::string& address : addresses) text += ",bind=" + InfoText(address);
   return text + ",port=" + std::to_string(port);
 }
 
@@ -42,7 +42,7 @@ void WriteListeners(InfoWriter& out, const ServerOptions& options, int64_t tls_p
     out.Field("listener" + std::to_string(count++), text);
   };
   if (options.port != 0) add(TcpListener("tcp", options.bind, options.port));
-  if (!options.unix_socket.empty()) add("name=unix,bind=" + options.unix_socket);
+  if (!options.unix_socket.empty()) add("name=unix,bind=" + InfoText(options.unix_socket));
   if (tls_port != 0) add(TcpListener("tls", options.bind, tls_port));
 }
 

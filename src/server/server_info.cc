@@ -92,10 +92,10 @@ void Server::InfoServer(InfoWriter& out) {
   out.Field("uptime_in_days", uptime_s / 86400);
   out.Field("hz", options_.hz);
   out.Field("configured_hz", options_.hz);
-  out.Field("executable", executable);
-  out.Field("config_file", config_path_);
+  out.Field("executable", InfoText(executable));
+  out.Field("config_file", InfoText(config_path_));
   if (!cluster_options_.live.zone.empty())
-    out.Field("availability_zone", cluster_options_.live.zone);
+    out.Field("availability_zone", InfoText(cluster_options_.live.zone));
   if (farewell_) {
     const int64_t left_ms = (farewell_->deadline_ns - clock_.MonoNs()) / kNsPerMs;
     out.Field("shutdown_in_milliseconds", std::max<int64_t>(left_ms, 0));

@@ -100,7 +100,17 @@ TEST_CASE("all samples of a metric stand together") {
 }
 
 TEST_CASE("a label may be anything") {
-  CHECK(Label("err", "A\"B\\C\nD\xff") == "err=\"A\\\"B\\\\C?D?\"");
+  CHECK(Label("err", "A\"B\\C\nD\xff") == "err=\"A\\\"B\\\\C\\\\x0aD\\\\xff\"");
+  CHECK(Label("err", "\u5e93\u5b58") == "err=\"\u5e93\u5b58\"");
+}
+
+TEST_CASE("a series is there once, and only with a value") {
+  MetricFamilies families;
+  families.Describe("Of a.");
+  families.Add("a", MetricKind::kGauge, Label("x", "1"), "1");
+  families.Add("a", MetricKind::kGauge, Label("x", "1"), "2");
+  families.Add("b", MetricKind::kGauge, {}, "");
+  CHECK(families.Text() == "# HELP a Of a.\n# TYPE a gauge\na{x=\"1\"} 1\n");
 }
 
 TEST_CASE("evictions, tasks, slots and moves have labels") {

@@ -97,7 +97,7 @@ TEST_CASE("requests become commands, and their replies become memcached's") {
        "*7\r\n$-1\r\n:0\r\n:0\r\n:5\r\n:0\r\n:0\r\n:5\r\n", "HD kYSBi b t5 Oo X W\r\n"},
       {"mg k q\r\nmd k q\r\nmd k q\r\nmg k w\r\n", "MC.GETS|k|q w;MC.DEL|k|q;MC.DEL|k|q;",
        "$-1\r\n+OK\r\n$-1\r\n", "NF\r\nCLIENT_ERROR invalid flag\r\n"},
-      {"stats slabs\r\n", "INFO|server|clients|memory|stats|cpu|keyspace|memcached;",
+      {"stats slabs\r\n", "INFO|server|clients|memory|stats|cpu|cluster|keyspace|memcached;",
        "$16\r\n\nused_memory:5\r\n\r\n", "STAT active_slabs 0\r\nSTAT total_malloced 5\r\nEND\r\n"},
       {BinaryPacket('\x80', 0x02, 0, no_flags, "k", ""), "MC.SET|k|ME c|;", "+NOT_STORED\r\n",
        BinaryPacket('\x81', 0x02, 2, "", "", "Data exists for key.")},

@@ -2,10 +2,33 @@
 
 #include <algorithm>
 
+#include "resp/utf8.h"
+
 namespace torc {
 namespace {
 constexpr size_t kUsualBytes = 8192;
 }  // namespace
+
+std::string InfoName(std::string_view text) {
+  std::string name = Utf8Line(text);
+  std::ranges::replace_if(
+      name, [](char c) { return std::string_view("#:,=").contains(c); }, '_');
+  return name;
+}
+
+std::string InfoText(std::string_view text) {
+  return Utf8Line(text, ",=#");
+}
+
+void InfoWriter::Field(std::string_view name, std::string_view value) {
+  const size_t begin = out_->size();
+  out_->append(name).append(":").append(value);
+  const std::span<char> line = std::span(*out_).subspan(begin);
+  BlankControls(line);
+  if (std::ranges::any_of(line, [](unsigned char c) { return c >= 0x80; }))
+    out_->replace(begin, line.size(), Utf8Line(std::string_view(line)));
+  out_->append("\r\n");
+}
 
 bool InfoSections::AsksFor(std::span<const std::string_view> names, std::string_view section,
                            Shown shown) {

@@ -23,18 +23,19 @@ inline double Ratio(size_t part, size_t whole) {
   return whole == 0 ? 0 : static_cast<double>(part) / static_cast<double>(whole);
 }
 
+// A user's text as part of a field's name: '#' and ':' become '_', as in Redis, and so do ',' and '='.
+std::string InfoName(std::string_view text);
+// A user's text as a value or a part of one: ',', '=' and '#', at which parsers split, become \xNN.
+std::string InfoText(std::string_view text);
+
 class InfoWriter {
  public:
   explicit InfoWriter(std::string* out, const Session* client = nullptr)
       : out_(out), client_(client) {}
   // Who has asked; null if it is the server itself.
   const Session* client() const { return client_; }
-  void Field(std::string_view name, std::string_view value) {
-    const size_t begin = out_->size();
-    out_->append(name).append(":").append(value);
-    BlankControls(std::span(*out_).subspan(begin));
-    out_->append("\r\n");
-  }
+  // Writes one line of UTF-8, whatever the bytes. See InfoName and InfoText for what users have named.
+  void Field(std::string_view name, std::string_view value);
   void Field(std::string_view name, int64_t value) { Field(name, DecimalText(value).view()); }
   void Field(std::string_view name, uint64_t value) {
     Field(name, DecimalText::Unsigned(value).view());

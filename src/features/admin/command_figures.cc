@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cinttypes>
 #include <functional>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -44,10 +45,12 @@ void WriteCommandStats(InfoWriter& out, const Services& services) {
 }
 
 void WriteErrorStats(InfoWriter& out, const Services& services) {
+  // Scripts make up their errors, and several words may get one name.
+  std::map<std::string, uint64_t> counts;
   const CommandStats stats = TotalStats(services);
-  for (const auto& [word, count] : stats.errors) {
-    out.Field("errorstat_" + word, Format("count=%" PRIu64, count));
-  }
+  for (const auto& [word, count] : stats.errors) counts[InfoName(word)] += count;
+  for (const auto& [name, count] : counts)
+    out.Field("errorstat_" + name, Format("count=%" PRIu64, count));
 }
 
 void WriteLatencyStats(InfoWriter& out, const Services& services) {

@@ -313,14 +313,14 @@ constexpr CommandSpec kHotkeysGet = {
     .traits = kIsPolled,
     .fanout = Fanout::kHotKeys};
 
-// One line a key; names stay out of it where they would break the line.
+// One line a key.
 void WriteItems(InfoWriter& out, std::string_view metric, const Items& items) {
   constexpr size_t kShownMax = 10;
   for (size_t i = 0; i < std::min(items.size(), kShownMax); ++i) {
-    out.Field(
-        Format("hotkey_%.*s_%zu", static_cast<int>(metric.size()), metric.data(), i),
-        Format("key=%s,%.*s=%llu", Escaped(items[i].text).c_str(), static_cast<int>(metric.size()),
-               metric.data(), static_cast<unsigned long long>(items[i].weight)));
+    out.Field(Format("hotkey_%.*s_%zu", static_cast<int>(metric.size()), metric.data(), i),
+              Format("key=%s,%.*s=%llu", InfoText(Escaped(items[i].text)).c_str(),
+                     static_cast<int>(metric.size()), metric.data(),
+                     static_cast<unsigned long long>(items[i].weight)));
   }
 }
 

@@ -21,7 +21,7 @@ void ShowPolicy(const AvailablePolicy& policy, InfoWriter& out) {
     if (!list.empty()) list += ' ';
     if (rule.prefix.empty()) list += db;
     if (!rule.prefix.empty() && rule.db != DbIndex()) list += "db" + db + "/";
-    for (const char c : rule.prefix) list += static_cast<unsigned char>(c) < ' ' ? '?' : c;
+    list += InfoText(rule.prefix);
   }
   out.Field("available_prefixes", prefixes);
   out.Field("available_databases", databases);

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <span>
 
 #include "base/text.h"
@@ -91,6 +92,12 @@ void ReplaceSection(std::string* info, std::string_view heading, std::string_vie
   info->replace(from, std::min(info->find("\r\n# ", from), info->size()) - from, lines);
 }
 
+// Only if the section is there.
+void AddField(std::string* info, std::string_view heading, std::string_view line) {
+  const size_t at = info->find(heading);
+  if (at != std::string::npos) info->insert(at + heading.size(), line);
+}
+
 void ReplaceField(std::string* info, std::string_view name, std::string_view value) {
   const size_t line = info->find("\r\n" + std::string(name) + ":");
   if (line == std::string::npos) return;
@@ -98,7 +105,9 @@ void ReplaceField(std::string* info, std::string_view name, std::string_view val
   info->replace(from, info->find('\r', from) - from, value);
 }
 
-std::string KeyspaceLines(const std::vector<NodeFigures>& nodes, size_t partition_count) {
+// Nothing while a partition has no leader.
+std::optional<std::string> KeyspaceLines(const std::vector<NodeFigures>& nodes,
+                                         size_t partition_count) {
   std::map<DbIndex, NodeFigures::Database> sums;
   uint64_t partitions_led = 0;
   for (const NodeFigures& node : nodes) {
@@ -111,7 +120,7 @@ std::string KeyspaceLines(const std::vector<NodeFigures>& nodes, size_t partitio
     }
   }
   // INFO must not wait for a failover: clients send it to see whether the server is ready.
-  if (partitions_led != partition_count) return "keyspace_unknown:1\r\n";
+  if (partitions_led != partition_count) return std::nullopt;
   std::string lines;
   for (const auto& [db, sum] : sums) {
     lines += Format("db%u:keys=%llu,expires=%llu,avg_ttl=%llu\r\n", db.value(),
@@ -177,7 +186,11 @@ void PlanInfo(Stage& stage) {
     blocked_clients +=
         nodes.emplace_back(DecodeNodeFigures(answer).value_or(NodeFigures())).blocked_clients;
   }
-  ReplaceSection(&info, "# Keyspace\r\n", KeyspaceLines(nodes, stage.partition_count()));
+  const std::optional<std::string> databases = KeyspaceLines(nodes, stage.partition_count());
+  ReplaceSection(&info, "# Keyspace\r\n", databases.value_or(""));
+  // Agents take each line of that section for a database, and each field of `INFO keyspace` too.
+  if (!databases && info.contains("# Keyspace\r\n"))
+    AddField(&info, "# Cluster\r\n", "keyspace_unknown:1\r\n");
   if (!MaySeeAllKeys(stage.client())) ReplaceSection(&info, "# Hotkeys\r\n", "");
   ReplaceField(&info, "blocked_clients", std::to_string(blocked_clients));
   const bool is_sentinel = stage.client().taken_for == TakenFor::kSentinel;

@@ -221,7 +221,7 @@ def info_of(link: Link, *sections: str) -> dict[str, str]:
 def count_keys(link: Link) -> Counts:
     """By database: all keys, and those without a deadline. Others may be due, and still be there."""
     end = time.monotonic() + KEYSPACE_S
-    while b"keyspace_unknown:" in (told := link.ask("INFO", "keyspace")):
+    while b"\nkeyspace_unknown:" in (told := link.ask("INFO")):
         if time.monotonic() > end:
             raise ConnectionError(f"{link.address} has keys without a leader: see CLUSTER HEALTH")
         time.sleep(KEYSPACE_POLL_S)
