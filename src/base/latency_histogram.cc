@@ -42,6 +42,15 @@ void LatencyHistogram::Merge(const LatencyHistogram& other) {
   count_ += other.count_;
 }
 
+void LatencyHistogram::RemoveShortest(uint64_t count) {
+  for (size_t i = 0; i < kBuckets && count > 0 && count_ > 0; ++i) {
+    const auto removed = static_cast<uint32_t>(std::min<uint64_t>(buckets_[i], count));
+    buckets_[i] -= removed;
+    count_ -= removed;
+    count -= removed;
+  }
+}
+
 void LatencyHistogram::Clear() {
   buckets_.reset();
   count_ = 0;

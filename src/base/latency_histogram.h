@@ -23,6 +23,8 @@ class LatencyHistogram {
   uint64_t PercentileNs(double percent) const;
   uint64_t count() const { return count_; }
   void Merge(const LatencyHistogram& other);
+  // Removes that many samples, the shortest first.
+  void RemoveShortest(uint64_t count);
   void Clear();
   // Calls visit(upper bound in ns, samples up to there) for each power of two of microseconds that
   // has new samples: LATENCY HISTOGRAM's form.

@@ -28,6 +28,7 @@
 #include "base/ids.h"
 #include "command/session/quorum.h"
 #include "command/session/stamp.h"
+#include "command/session/wait_cause.h"
 #include "command/spec/arg_cursor.h"
 #include "command/spec/command_registry.h"
 #include "store/keyspace.h"
@@ -94,8 +95,12 @@ class RemoteBatch {
   Kind kind = Kind::kRequests;
   size_t sender = 0;
   bool late = false;  // was taken out of another one: not counted as under way
-  size_t served = 0;  // of the requests
-  size_t told = 0;    // of these: their replies have come ahead
+  // Of a late one: why, and since when on the monotonic clock.
+  WaitCause late_for = WaitCause::kNone;
+  int64_t late_since_ns = 0;
+  int64_t late_ns = 0;  // until it began to run
+  size_t served = 0;    // of the requests
+  size_t told = 0;      // of these: their replies have come ahead
   // This is a part of that one: replies only, to its requests from `told` to `served`.
   RemoteBatch* whole = nullptr;
   Buffer replies;

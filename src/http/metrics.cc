@@ -32,6 +32,7 @@ enum Asked : size_t {
   kDatabases,
   kClusterInfo,
   kSlotStats,
+  kWaitStats,
   kPoolStats,
   kPrefixes,  // the last: it may be left out
   kAskedCount,
@@ -68,6 +69,7 @@ class MetricsWriter {
     Tasks(info);
     Primary(info);
     Slots();
+    Waits();
     Commands();
     Histograms();
     Spikes();
@@ -205,6 +207,17 @@ class MetricsWriter {
                SecondsOfUs(InfoPart(figures, "usec")));
       out_.Add("torc_slot_input_bytes_total", kCounter, label, InfoPart(figures, "bytes_in"));
       out_.Add("torc_slot_output_bytes_total", kCounter, label, InfoPart(figures, "bytes_out"));
+    }
+  }
+
+  void Waits() {
+    constexpr std::string_view kPrefix = "waitstat_";
+    out_.Describe("From INFO waitstats: requests that have waited a millisecond or more.");
+    for (const auto& [name, figures] : ReadInfoFields(replies_[kWaitStats].text)) {
+      if (!StartsWith(name, kPrefix)) continue;
+      const std::string label = Label("cause", name.substr(kPrefix.size()));
+      out_.Add("torc_waits_total", kCounter, label, InfoPart(figures, "calls"));
+      out_.Add("torc_wait_seconds_total", kCounter, label, SecondsOfUs(InfoPart(figures, "usec")));
     }
   }
 
@@ -365,6 +378,7 @@ std::vector<std::vector<std::string>> MetricsCommands(KeyNames names) {
   out[kDatabases] = {"CONFIG", "GET", "databases"};
   out[kClusterInfo] = {"CLUSTER", "INFO"};
   out[kSlotStats] = {"INFO", "SLOTSTATS"};
+  out[kWaitStats] = {"INFO", "WAITSTATS"};
   out[kPoolStats] = {"POOL", "STATS"};
   out[kPrefixes] = {"POOL", "PREFIXES", "COUNT", "20"};
   if (names == KeyNames::kHidden) out.pop_back();

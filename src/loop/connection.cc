@@ -317,16 +317,20 @@ const ClientAddresses& Connection::addresses() const {
   return *addresses_;
 }
 
-// A blocked client has its flag, and waits between a process's threads are too short to tell.
-std::string_view Connection::WaitsFor() const {
-  if (is_parked()) return kWaitCauseNames[static_cast<size_t>(parked_for)];
-  if (waiting == Waiting::kQuota) return "user-limit";
-  if (waiting == Waiting::kHolders || waiting == Waiting::kHeldKeys) return "pipeline";
-  if (session_.fills != nullptr && session_.fills->withholds_reply()) return "fill";
-  if (IsBlocked(session_) || forwarded.blocks) return {};
-  if (IsCoordinated(session_) || forwarded.overlapping != nullptr) return "transaction";
-  if (forwarded.awaited > 0) return "other-node";
-  return held ? "commit" : "";
+WaitCause Connection::CauseOfNextCommand() const {
+  using enum WaitCause;
+  if (is_parked()) return parked_for;
+  if (waiting == Waiting::kQuota) return kUserLimit;
+  if (waiting == Waiting::kHolders || waiting == Waiting::kHeldKeys) return kPipeline;
+  return session_.fills != nullptr && session_.fills->withholds_reply() ? kFill : kNone;
+}
+
+WaitCause Connection::CauseOfReplies() const {
+  using enum WaitCause;
+  if (IsBlocked(session_) || forwarded.blocks) return kNone;
+  if (IsCoordinated(session_) || forwarded.overlapping != nullptr) return kTransaction;
+  if (forwarded.awaited > 0) return kOtherNode;
+  return session_.replies.held() ? kCommit : kNone;
 }
 
 Transport Connection::DescribeTransport() const {
@@ -342,7 +346,11 @@ Transport Connection::DescribeTransport() const {
   transport.output_buffer_bytes = session_.replies.allocated_bytes();
   transport.output_pending_bytes = pending_output_bytes();
   transport.total_bytes = allocated_bytes();
-  transport.waits_for = WaitsFor();
+  // A blocked client has its flag, and waits between a process's threads are too short to tell.
+  const WaitCause of_next = CauseOfNextCommand();
+  const WaitCause cause = of_next == WaitCause::kNone ? CauseOfReplies() : of_next;
+  // Replies count as held until they are first looked at.
+  if (cause != WaitCause::kCommit || held) transport.waits_for = NameOf(cause);
   return transport;
 }
 

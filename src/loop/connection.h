@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <memory>
 #include <span>
 #include <string_view>
@@ -18,6 +19,7 @@
 #include "command/session/session.h"
 #include "config/config_values.h"
 #include "loop/key_holds.h"
+#include "loop/open_wait.h"
 #include "memcached/gateway.h"
 #include "net/input_buffer.h"
 #include "net/stream.h"
@@ -210,8 +212,9 @@ class Connection final : public StreamHandler, public ClientSocket {
   bool killed() const { return killed_; }
 
   bool is_parked() const { return parked_for != WaitCause::kNone; }
-  // As CLIENT LIST names it; empty if the client waits for nothing.
-  std::string_view WaitsFor() const;
+  // Why its next command does not run, and why replies do not leave; without waits for other shards.
+  WaitCause CauseOfNextCommand() const;
+  WaitCause CauseOfReplies() const;
   // Whether it is the server that keeps the next command from running, so the client is not idle.
   bool is_held_up() const {
     return is_parked() || waiting == Waiting::kQuota ||
@@ -233,6 +236,7 @@ class Connection final : public StreamHandler, public ClientSocket {
   ForwardedCalls forwarded;
   UserSeat seat;
   OrderSeat order;
+  std::list<OpenWait> open_waits;   // oldest first (WaitTimes)
   int64_t soft_limit_since_ms = 0;  // beyond the soft output limit since then; 0: is not
 
  private:

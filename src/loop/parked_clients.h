@@ -47,7 +47,7 @@ class ParkedClients {
  private:
   std::vector<Connection*>& QueueOf(WaitCause cause) { return queues_[static_cast<size_t>(cause)]; }
 
-  std::array<std::vector<Connection*>, kWaitCauseNames.size()> queues_;
+  std::array<std::vector<Connection*>, static_cast<size_t>(kLastParkingCause) + 1> queues_;
 };
 
 }  // namespace torc

@@ -23,8 +23,14 @@ constexpr size_t kPrefetchedMax = 128;
 }  // namespace
 
 RemoteRequests::RemoteRequests(Shard* shard, ShardAof* log, ShardBorrower* borrower,
-                               LongCommand* long_command, ConnectionOwner* owner)
-    : shard_(shard), log_(log), borrower_(borrower), long_command_(long_command), owner_(owner) {}
+                               LongCommand* long_command, WaitTimes* wait_times,
+                               ConnectionOwner* owner)
+    : shard_(shard),
+      log_(log),
+      borrower_(borrower),
+      long_command_(long_command),
+      wait_times_(wait_times),
+      owner_(owner) {}
 
 void RemoteRequests::Join(World* world, std::vector<Exchange*>* exchanges) {
   exchange_ = std::make_unique<Exchange>(shard_->index(), world, exchanges);
@@ -206,6 +212,8 @@ void RemoteRequests::HoldServed(RemoteBatch& batch) {
     if (request.late && !batch.late) [[unlikely]]
       continue;
     auto& connection = *static_cast<Connection*>(request.origin);
+    if (batch.late) [[unlikely]]
+      wait_times_->NoteLate(connection, batch);
     if (batch.in_doubt) [[unlikely]]
       connection.Kill();
     if (request.is_reply_too_large && request.wants_reply) [[unlikely]]
@@ -224,6 +232,8 @@ void RemoteRequests::HoldServed(RemoteBatch& batch) {
   const Services& services = shard_->services();
   for (const RemoteBatch::Noted& noted : batch.noted) {
     auto& connection = *static_cast<Connection*>(noted.request->origin);
+    if (noted.log == &Services::slowlog)
+      WaitTimes::NoteRanElsewhere(connection, noted.amount * kNsPerUs);
     (services.*noted.log)
         ->Add(noted.request->args, 0, services.process->clock->EventUs(), noted.amount,
               connection.stream().PeerAddress(), connection.session().name);
@@ -277,35 +287,42 @@ bool RemoteRequests::BeginSleep() {
 
 bool RemoteRequests::MustBeLateNow(const RemoteBatch::Request& request) {
   // First, because it begins to read them.
-  if (AwaitsKeys(visitor_, request)) return true;
-  if (late_clients_.contains(request.client.value()) || AwaitsCluster(request)) return true;
-  return request.command->Has(kMayYield) &&
-         shard_->IsLong(visitor_, *request.command, request.args);
+  late_for_ = CauseOfKeys(visitor_, request);
+  if (late_for_ == WaitCause::kNone) late_for_ = CauseOfCluster(request);
+  if (late_for_ != WaitCause::kNone) return true;
+  late_for_ = WaitCause::kOtherShard;
+  return late_clients_.contains(request.client.value()) ||
+         (request.command->Has(kMayYield) &&
+          shard_->IsLong(visitor_, *request.command, request.args));
 }
 
-bool RemoteRequests::AwaitsKeys(Session& visitor, const RemoteBatch::Request& request) const {
+WaitCause RemoteRequests::CauseOfKeys(Session& visitor, const RemoteBatch::Request& request) const {
   visitor.db = request.db;
-  if (request.command->is_on_available_keys)
-    return groups_->state().available.NeedOf(request.db, *request.command, request.args) ==
-           ColdReads::Need::kWait;
-  return WaitCauseOf(ReadinessOf(shard_->services(), visitor, *request.command, request.args,
-                                 request.key)) != WaitCause::kNone;
+  if (request.command->is_on_available_keys) {
+    const auto need = groups_->state().available.NeedOf(request.db, *request.command, request.args);
+    return need == ColdReads::Need::kWait ? WaitCause::kAvailable : WaitCause::kNone;
+  }
+  return WaitCauseOf(
+      ReadinessOf(shard_->services(), visitor, *request.command, request.args, request.key));
 }
 
-bool RemoteRequests::AwaitsCluster(const RemoteBatch::Request& request) const {
-  if (groups_ == nullptr || request.command->is_on_available_keys) return false;
+WaitCause RemoteRequests::CauseOfCluster(const RemoteBatch::Request& request) const {
+  if (groups_ == nullptr || request.command->is_on_available_keys) return WaitCause::kNone;
   if (!groups_->state().locks.empty() &&
       groups_->router().AwaitsLock(*request.command, request.args))
-    return true;
-  if (groups_->state().groups.paused().empty()) return false;
-  return request.key.text.data() == nullptr ||
-         groups_->state().groups.paused().Has(request.key.partition);
+    return WaitCause::kLock;
+  const auto& paused = groups_->state().groups.paused();
+  const bool is_paused =
+      !paused.empty() && (request.key.text.data() == nullptr || paused.Has(request.key.partition));
+  return is_paused ? WaitCause::kLeader : WaitCause::kNone;
 }
 
 bool RemoteRequests::MakeLate(const RemoteBatch& batch, RemoteBatch::Request& request) {
   if (late_.size() >= kLateMax) return false;
   ++late_clients_[request.client.value()];
   late_.push_back(exchange_->TakeOut(batch, request));
+  late_.back()->late_for = late_for_;
+  late_.back()->late_since_ns = shard_->clock().MonoNs();
   return true;
 }
 
@@ -314,14 +331,15 @@ bool RemoteRequests::RunNextLate() {
   RemoteBatch& batch = *late_.front();
   RemoteBatch::Request& request = *batch.begin();
   // A command of another shard's that has borrowed this one may have locked its keys.
-  late_awaits_keys_ = AwaitsKeys(late_visitor_, request);
-  if (late_awaits_keys_ || AwaitsCluster(request)) return false;
+  late_awaits_keys_ = CauseOfKeys(late_visitor_, request) != WaitCause::kNone;
+  if (late_awaits_keys_ || CauseOfCluster(request) != WaitCause::kNone) return false;
   if (IsObservedHere(request)) {
     borrower_->WantAll();
     return false;
   }
   running_late_ = true;
   shard_->BeginBatch();
+  batch.late_ns = shard_->dispatcher().command_began_ns() - batch.late_since_ns;
   late_visitor_.replies.bytes().Swap(batch.replies);
   ServeOne(late_visitor_, batch, request);
   late_visitor_.replies.bytes().Swap(batch.replies);

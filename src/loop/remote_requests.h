@@ -22,6 +22,7 @@
 #include "loop/connection.h"
 #include "loop/long_command.h"
 #include "loop/shard_borrower.h"
+#include "loop/wait_times.h"
 #include "node/groups/shard_groups.h"
 
 namespace torc {
@@ -30,7 +31,7 @@ class RemoteRequests final : private Exchange::Handler {
  public:
   // `owner`: is told of connections whose replies have come. All must outlive it.
   RemoteRequests(Shard* shard, ShardAof* log, ShardBorrower* borrower, LongCommand* long_command,
-                 ConnectionOwner* owner);
+                 WaitTimes* wait_times, ConnectionOwner* owner);
   // There are other shards: all exchanges of the process, by index, of which this makes its own.
   void Join(World* world, std::vector<Exchange*>* exchanges);
   void Part() { exchange_.reset(); }
@@ -122,9 +123,9 @@ class RemoteRequests final : private Exchange::Handler {
            MustBeLateNow(request);
   }
   bool MustBeLateNow(const RemoteBatch::Request& request);
-  bool AwaitsKeys(Session& visitor, const RemoteBatch::Request& request) const;
+  WaitCause CauseOfKeys(Session& visitor, const RemoteBatch::Request& request) const;
   // Another node of the cluster is about to serve the key, or a transaction has it.
-  bool AwaitsCluster(const RemoteBatch::Request& request) const;
+  WaitCause CauseOfCluster(const RemoteBatch::Request& request) const;
   bool MakeLate(const RemoteBatch& batch, RemoteBatch::Request& request);
   // What was just served goes back when log and groups have come as far as its replies tell.
   void HoldServed(RemoteBatch& batch);
@@ -133,6 +134,7 @@ class RemoteRequests final : private Exchange::Handler {
   ShardAof* log_;
   ShardBorrower* borrower_;
   LongCommand* long_command_;
+  WaitTimes* wait_times_;
   ConnectionOwner* owner_;
   cluster::ShardGroups* groups_ = nullptr;  // null: this is no cluster's node
   std::unique_ptr<Exchange> exchange_;
@@ -145,6 +147,7 @@ class RemoteRequests final : private Exchange::Handler {
   // there are of each client.
   std::deque<std::unique_ptr<RemoteBatch>> late_;
   std::unordered_map<uint64_t, size_t> late_clients_;
+  WaitCause late_for_ = WaitCause::kNone;  // what MustBeLateNow has last found
   bool running_late_ = false;
   bool late_awaits_keys_ = false;  // the first of them did when it was last tried
   TakeOver take_over_;             // null: nothing is forwarded

@@ -123,7 +123,7 @@ void Server::InfoClients(InfoWriter& out) {
   const BlockingTable& blocking = *shard_->services().process->blocking;
   out.Field("blocked_clients", uint64_t{BlockedClientCount()});
   std::string parked;
-  for (size_t i = 1; i < kWaitCauseNames.size(); ++i) {
+  for (size_t i = 1; i <= static_cast<size_t>(kLastParkingCause); ++i) {
     size_t of_cause = 0;
     for (ShardLoop* loop : shard_loops_)
       of_cause += loop->parked().CountOf(static_cast<WaitCause>(i));

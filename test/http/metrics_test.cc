@@ -113,6 +113,15 @@ TEST_CASE("a series is there once, and only with a value") {
   CHECK(families.Text() == "# HELP a Of a.\n# TYPE a gauge\na{x=\"1\"} 1\n");
 }
 
+TEST_CASE("waits are counted by cause") {
+  const std::string text =
+      Replies()
+          .With({"INFO", "WAITSTATS"}, Text("waitstat_fill:calls=2,usec=500000\r\n"))
+          .Metrics();
+  CHECK(Has(text, "torc_waits_total{cause=\"fill\"} 2"));
+  CHECK(Has(text, "torc_wait_seconds_total{cause=\"fill\"} 0.5"));
+}
+
 TEST_CASE("evictions, tasks, slots and moves have labels") {
   const std::string text =
       Replies()

@@ -16,7 +16,12 @@ CommandFigures TotalFigures(const Services& services, const Command& command) {
     total.rejected_calls += figures.rejected_calls;
     total.failed_calls += figures.failed_calls;
     if (figures.latency.count() > 0) total.latency.Merge(figures.latency);
+    total.waited_calls += figures.waited_calls;
+    total.waited_runs += figures.waited_runs;
   }
+  // A forwarded call has run on another node.
+  total.latency.RemoveShortest(
+      std::min(total.waited_runs, total.latency.count() - total.waited_calls));
   return total;
 }
 
@@ -26,6 +31,10 @@ CommandStats TotalStats(const Services& services) {
   for (const Services* shard : services.process->shards) {
     const CommandStats& stats = *shard->stats;
     for (const auto& [word, count] : stats.errors) total.errors[word] += count;
+    for (const auto& [cause, figures] : stats.waits) {
+      total.waits[cause].calls += figures.calls;
+      total.waits[cause].duration_ns += figures.duration_ns;
+    }
     total.total_errors += stats.total_errors;
     total.total_calls += stats.total_calls;
     total.NoteMemory(stats.memory_peak_bytes);

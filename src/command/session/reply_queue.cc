@@ -90,6 +90,7 @@ void ReplyQueue::Gather(size_t slot_count) {
   slots.ready.Commit(static_cast<size_t>(to - from));
   bytes_.Consume(behind_bytes);
   slots.moved_bytes = behind_to;
+  gathered_slots_ += slot_count;
   const uint64_t run_from = std::exchange(slots.whole_to, sent_ + slots.ready.size());
   // What has not been judged, because its turn is not over, is judged with the rest of that.
   if (!slots.judged || slots.judged_bytes < behind_to) return;

@@ -160,6 +160,22 @@ class ReplyQueue {
   // Replies that have not come.
   size_t awaited() const { return slots_ == nullptr ? 0 : slots_->awaited; }
 
+  // --- Following a reply until it may leave
+  struct Mark {
+    uint64_t bytes = 0;  // of all that were ever appended; too few while slots are open
+    uint64_t slots = 0;  // that were ever opened
+  };
+  // Behind the replies so far.
+  Mark end() const {
+    return {sent_ + pending_bytes() + awaited(),
+            gathered_slots_ + (slots_ == nullptr ? 0 : slots_->queue.size())};
+  }
+  // Whether all before the mark has come, and was not held when ReadyBytes was last asked.
+  bool HasReleased(const Mark& mark) const {
+    return gathered_slots_ >= mark.slots &&
+           (holds_ == nullptr || holds_->front().offset >= mark.bytes);
+  }
+
  private:
   struct HeldReply {
     uint64_t offset;    // in the stream of all bytes ever appended
@@ -204,6 +220,7 @@ class ReplyQueue {
 
   Buffer bytes_;
   uint64_t sent_ = 0;
+  uint64_t gathered_slots_ = 0;
   uint64_t judged_ = 0;                           // up to here HoldNew has come
   uint64_t run_from_ = 0;                         // where the run that is written has begun
   std::unique_ptr<std::deque<HeldReply>> holds_;  // null while nothing is held

@@ -1,6 +1,6 @@
 #pragma once
 
-// WaitCause: why a command that has not begun is parked. It waits in the queue of its cause
+// WaitCause: why a request waits. A command that has not begun is parked in the queue of its cause
 // (loop/parked_clients.h), and whoever ends that cause wakes the queue. A woken command is judged anew,
 // so a needless wake-up costs only time.
 
@@ -27,13 +27,44 @@ enum class WaitCause : uint8_t {
   kCopies,     // other nodes have to confirm a read or a flush
   kMetadata,   // the lock on users, libraries and indexes, or a change of them that spreads
   kAvailable,  // available keys are being moved, copied or read from disk
+  // --- No command is parked for these
+  kUserLimit,    // its user's limits allow no more for now
+  kPipeline,     // another client's pipeline holds its keys, or other nodes are yet to hold its own
+  kFill,         // another client is about to set the key that it has missed
+  kTransaction,  // it runs over several partitions or nodes
+  kOtherNode,    // it was forwarded
+  kOtherShard,   // another thread runs it, or is to be borrowed
+  kCommit,       // its reply is held for the log, or for the copies
 };
+inline constexpr WaitCause kLastParkingCause = WaitCause::kAvailable;
 
-// As CLIENT LIST and INFO show them, by WaitCause.
-inline constexpr std::array<std::string_view, 13> kWaitCauseNames = {
-    "",     "pause",  "aof",      "index",  "tier",     "long-command",  "leader",
-    "lock", "memory", "messages", "copies", "metadata", "available-keys"};
-static_assert(kWaitCauseNames.size() == static_cast<size_t>(WaitCause::kAvailable) + 1);
+// As CLIENT LIST, INFO, SLOWLOG and LATENCY show them, by WaitCause.
+inline constexpr std::array<std::string_view, 20> kWaitCauseNames = {
+    "",
+    "pause",
+    "aof",
+    "index",
+    "tier",
+    "long-command",
+    "leader",
+    "lock",
+    "memory",
+    "messages",
+    "copies",
+    "metadata",
+    "available-keys",
+    "user-limit",
+    "pipeline",
+    "fill",
+    "transaction",
+    "other-node",
+    "other-shard",
+    "commit",
+};
+static_assert(kWaitCauseNames.size() == static_cast<size_t>(WaitCause::kCommit) + 1);
+constexpr std::string_view NameOf(WaitCause cause) {
+  return kWaitCauseNames[static_cast<size_t>(cause)];
+}
 
 class WaitCauses {
  public:

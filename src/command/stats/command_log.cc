@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <ranges>
 #include <utility>
 
 #include "base/text.h"
@@ -9,32 +10,67 @@
 namespace torc {
 namespace {
 
-std::string Shortened(std::string_view arg) {
-  if (arg.size() <= CommandLog::kArgBytesMax) return std::string(arg);
-  return std::string(arg.substr(0, CommandLog::kArgBytesMax)) +
-         Format("... (%zu more bytes)", arg.size() - CommandLog::kArgBytesMax);
-}
+// Shorter waits would only clutter a log that has every command.
+constexpr int64_t kWaitInFullLogUsMin = 10'000;
+// How far back a call's entry is looked for.
+constexpr size_t kSearchedEntriesMax = 128;
 
 }  // namespace
 
+void KeptArgs::Keep(Argv argv) {
+  count_ = argv.size();
+  bytes_.clear();
+  sizes_.clear();
+  for (const std::string_view arg :
+       argv.first(count_ > CommandLog::kArgsMax ? CommandLog::kArgsMax - 1 : count_)) {
+    bytes_.append(arg.substr(0, CommandLog::kArgBytesMax));
+    sizes_.push_back(arg.size());
+  }
+}
+
+std::vector<std::string> KeptArgs::Shown(uint64_t redacted_args) const {
+  std::vector<std::string> args;
+  std::string_view rest = bytes_;
+  for (const size_t size : sizes_) {
+    std::string arg(rest.substr(0, std::min(size, CommandLog::kArgBytesMax)));
+    rest.remove_prefix(arg.size());
+    if (arg.size() < size) arg += Format("... (%zu more bytes)", size - arg.size());
+    const bool is_secret = (redacted_args >> args.size() & 1) != 0;
+    args.push_back(is_secret ? "(redacted)" : std::move(arg));
+  }
+  if (args.size() < count_)
+    args.push_back(Format("... (%zu more arguments)", count_ - args.size()));
+  return args;
+}
+
 void CommandLog::Add(Argv argv, uint64_t redacted_args, int64_t unix_time_us, int64_t amount,
                      std::string client_address, std::string client_name) {
-  CommandLogEntry entry{.id = next_id_++,
-                        .unix_time_us = unix_time_us,
-                        .amount = amount,
-                        .args = {},
-                        .arg_count = argv.size(),
-                        .client_address = std::move(client_address),
-                        .client_name = std::move(client_name)};
-  const size_t shown = argv.size() > kArgsMax ? kArgsMax - 1 : argv.size();
-  for (size_t i = 0; i < shown; ++i) {
-    const bool secret = (redacted_args >> std::min<size_t>(i, 63) & 1) != 0;
-    entry.args.push_back(secret ? "(redacted)" : Shortened(argv[i]));
+  KeptArgs args;
+  args.Keep(argv);
+  entries_.push_front({.id = next_id_++,
+                       .unix_time_us = unix_time_us,
+                       .amount = amount,
+                       .args = args.Shown(redacted_args),
+                       .arg_count = argv.size(),
+                       .client_address = std::move(client_address),
+                       .client_name = std::move(client_name)});
+  Trim();
+}
+
+void CommandLog::AddWait(CommandLogEntry wait, int64_t since_unix_us, std::string note) {
+  const bool has_every_command = options_->threshold == 0;
+  if (has_every_command && wait.amount < kWaitInFullLogUsMin) return;
+  for (CommandLogEntry& entry : entries_ | std::views::take(kSearchedEntriesMax)) {
+    if (entry.unix_time_us < since_unix_us) break;
+    if (entry.client_address != wait.client_address || entry.args != wait.args) continue;
+    entry.amount += wait.amount;
+    entry.args.push_back(std::move(note));
+    return;
   }
-  if (shown < argv.size()) {
-    entry.args.push_back(Format("... (%zu more arguments)", argv.size() - shown));
-  }
-  entries_.push_front(std::move(entry));
+  if (has_every_command) return;  // its entry is on the node where it ran
+  wait.id = next_id_++;
+  wait.args.push_back(std::move(note));
+  entries_.push_front(std::move(wait));
   Trim();
 }
 

@@ -28,6 +28,21 @@ struct CommandLogEntry {
   std::string client_name;
 };
 
+// A command's arguments as an entry has them, kept until it is known whether there will be one. Its memory
+// is reused.
+class KeptArgs {
+ public:
+  void Keep(Argv argv);
+  // As in CommandLogEntry.
+  std::vector<std::string> Shown(uint64_t redacted_args) const;
+  size_t count() const { return count_; }
+
+ private:
+  std::string bytes_;          // the first CommandLog::kArgBytesMax of each argument that is kept
+  std::vector<size_t> sizes_;  // their whole sizes
+  size_t count_ = 0;
+};
+
 class CommandLog {
  public:
   static constexpr size_t kArgsMax = 32;
@@ -42,6 +57,9 @@ class CommandLog {
   // `redacted_args`: a bit for each argument that must not be kept (see CommandContext::RedactArg).
   void Add(Argv argv, uint64_t redacted_args, int64_t unix_time_us, int64_t amount,
            std::string client_address, std::string client_name);
+  // For a call that has waited `wait.amount` microseconds; `note` becomes its last argument. If the call has
+  // an entry from `since_unix_us` on, for its execution, the wait is added to that.
+  void AddWait(CommandLogEntry wait, int64_t since_unix_us, std::string note);
   const std::deque<CommandLogEntry>& entries() const { return entries_; }
   void Reset() { entries_.clear(); }
   // Takes over the entries of another shard's, in the order of their times.

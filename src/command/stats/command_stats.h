@@ -23,6 +23,15 @@ struct CommandFigures {
   uint64_t rejected_calls = 0;  // refused before it ran: arity, permission, memory
   uint64_t failed_calls = 0;    // ran and answered an error
   LatencyHistogram latency;
+  // A call that has waited is in `latency` once for its wait, and once for each time that it ran,
+  // perhaps on another shard. TotalFigures takes the latter out.
+  uint64_t waited_calls = 0;
+  uint64_t waited_runs = 0;
+};
+
+struct WaitFigures {
+  uint64_t calls = 0;
+  uint64_t duration_ns = 0;
 };
 
 struct CommandStats {
@@ -31,6 +40,7 @@ struct CommandStats {
 
   std::vector<CommandFigures> by_command;  // by Command::index
   std::map<std::string, uint64_t, std::less<>> errors;
+  std::map<std::string_view, WaitFigures> waits;  // by cause, of kWaitCauseNames
   uint64_t total_errors = 0;
   uint64_t total_calls = 0;
   bool track_latency = true;
@@ -59,6 +69,7 @@ struct CommandStats {
   void Reset() {
     for (CommandFigures& figures : by_command) figures = {};
     errors.clear();
+    waits.clear();
     total_errors = 0;
     total_calls = 0;
   }

@@ -53,6 +53,14 @@ void WriteErrorStats(InfoWriter& out, const Services& services) {
     out.Field("errorstat_" + name, Format("count=%" PRIu64, count));
 }
 
+void WriteWaitStats(InfoWriter& out, const Services& services) {
+  const CommandStats stats = TotalStats(services);
+  for (const auto& [cause, figures] : stats.waits) {
+    out.Field("waitstat_" + std::string(cause),
+              Format("calls=%" PRIu64 ",usec=%" PRIu64, figures.calls, figures.duration_ns / 1000));
+  }
+}
+
 void WriteLatencyStats(InfoWriter& out, const Services& services) {
   std::vector<double> percentiles;
   for (const std::string_view word : Split(services.process->options->latency_percentiles, ' ')) {

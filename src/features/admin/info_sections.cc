@@ -341,6 +341,7 @@ void RegisterAdminInfo(InfoSections& info, const Services* services) {
   add("commandstats", Shown::kOnlyInAll, WriteCommandStats);
   add("errorstats", Shown::kByDefault, WriteErrorStats);
   add("latencystats", Shown::kOnlyInAll, WriteLatencyStats);
+  add("waitstats", Shown::kOnlyByName, WriteWaitStats);
   add("slotstats", Shown::kOnlyByName, WriteSlotStats);
   add("cluster", Shown::kByDefault, [](InfoWriter& out, const Services& of) {
     out.Field("cluster_enabled", of.cluster == nullptr ? 0 : 1);

@@ -1,6 +1,7 @@
 // LATENCY HISTOGRAM, from the figures that every command leaves; LATEST, HISTORY, GRAPH, DOCTOR and
 // RESET, from the monitor of slow events.
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -27,7 +28,11 @@ constexpr CommandSpec kLatency = {.name = "latency",
 
 // The histogram of one command, if it ever ran; returns whether it did.
 bool ReplyHistogram(CommandContext& context, const Command& command) {
-  const CommandFigures figures = TotalFigures(context.services, command);
+  CommandFigures figures = TotalFigures(context.services, command);
+  // The nodes' histograms are added up, so a forwarded call that has waited must not count twice.
+  const uint64_t samples = figures.latency.count();
+  if (figures.waited_calls > 0)
+    figures.latency.RemoveShortest(samples - std::min(samples, figures.calls));
   if (figures.latency.count() == 0) return false;
   ReplyWriter& reply = context.reply;
   reply.Bulk(command.full_name);

@@ -56,6 +56,10 @@ std::string AdviceFor(const std::string& event) {
            "the "
            "usual ones; a machine that is short of CPU time makes every command slow.";
   }
+  if (event.starts_with("wait-")) {
+    return "Requests have waited for this cause. SLOWLOG GET names them, and torc-admin report "
+           "says what helps.";
+  }
   if (event == "expire-cycle") {
     return "Very many keys expired at the same time. Spread their deadlines.";
   }

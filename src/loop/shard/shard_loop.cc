@@ -124,7 +124,7 @@ ShardLoop::ShardLoop(EventLoop* loop, Shard* shard, const ServerOptions* options
       replication_(shard, &clients_),
       log_(&shard->feed(), shard->index(), &replication_.stream()),
       borrower_(shard, &log_),
-      remote_(shard, &log_, &borrower_, &long_command_, this),
+      remote_(shard, &log_, &borrower_, &long_command_, &wait_times_, this),
       router_(shard, options, &batch_, &borrower_, &remote_),
       order_({loop, shard, options, &batch_, &borrower_, this}) {
   shard_->services().busy_host = this;
@@ -443,6 +443,7 @@ void ShardLoop::ExecuteCurrent() {
   if (connection.killed()) return;  // by a command before its own
   sender_.LendBuffer(session);
   if (pool_ != nullptr || forwarder_ != nullptr) session.replies.BeginRun();
+  wait_times_.BeginRun(connection);
   const ExecutingCommand outer = NoteExecuting({});
   const size_t run =
       UserQuotas::Concerns(connection)
@@ -456,6 +457,7 @@ void ShardLoop::ExecuteCurrent() {
   if (session.fills != nullptr) [[unlikely]]
     FillWaits::TakeBackReply(connection, run == work.command_count ? work.wire_bytes : 0);
   if (groups_ != nullptr) held_.HoldForGroups(work);
+  wait_times_.EndRun(work, run);
   if (run < work.command_count || session.blocked != nullptr ||
       (groups_ != nullptr && run > 0 &&
        (IsCoordinated(session) || connection.forwarded.tried != nullptr))) {
@@ -486,6 +488,7 @@ void ShardLoop::Finish(const Work& work) {
       (!connection.order.is_idle() || connection.waiting == Waiting::kOwnWrites))
     has_more |= order_.Follow(connection, has_more);
   connection.backlog = has_more;
+  wait_times_.Follow(connection);
   sender_.TakeBuffer(session);
   if (connection.seat.meter != nullptr) [[unlikely]]
     quotas_.NoteSent(connection);
@@ -530,6 +533,7 @@ void ShardLoop::Close(Connection* connection) {
   if (forwarder_ != nullptr) forwarder_->Abandon(*connection);
   if ((pool_ != nullptr || forwarder_ != nullptr) && !MayClose(*connection)) return;
   if (connection->queued) std::erase(ready_, connection);
+  wait_times_.Forget(*connection);
   parked_.Forget(connection);
   if (connection->session().fills != nullptr) fill_waits_.Forget(*connection);
   quotas_.Forget(*connection);

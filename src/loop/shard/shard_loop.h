@@ -40,6 +40,7 @@
 #include "loop/tick_timer.h"
 #include "loop/turn_slices.h"
 #include "loop/user_quotas.h"
+#include "loop/wait_times.h"
 #include "net/event_loop.h"
 #include "node/groups/shard_groups.h"
 
@@ -202,6 +203,7 @@ class ShardLoop final : public ConnectionOwner, public BusyHost {
   ShardReplication replication_;
   ShardAof log_;
   HeldReplies held_{loop_, &log_, this};
+  WaitTimes wait_times_{&shard_->services(), &log_, &batch_};
   LongCommand long_command_;
   CommandBatch long_batch_;       // has its work, from the first yield on
   ShardSet long_command_shards_;  // those that it had borrowed, if any

@@ -137,6 +137,7 @@ std::string InfoOfAll(std::span<const std::string> replies) {
   LineFigures commands;
   LineFigures errors;
   LineFigures pools;
+  LineFigures waits;
   KeySizes sizes;
   for (const std::string& reply : replies) {
     if (!reply.starts_with('$')) continue;
@@ -145,6 +146,7 @@ std::string InfoOfAll(std::span<const std::string> replies) {
       const std::string_view value = TrimBlanks(line.substr(line.find(':') + 1));
       if (name.starts_with("cmdstat_")) AddFigures(name, value, &commands);
       if (name.starts_with("errorstat_")) AddFigures(name, value, &errors);
+      if (name.starts_with("waitstat_")) AddFigures(name, value, &waits);
       if (name.starts_with("pool_")) AddFigures(name, value, &pools);
       if (name.find("_distrib_") != std::string_view::npos && name.starts_with("db"))
         AddKeySizes(name, value, &sizes);
@@ -155,6 +157,7 @@ std::string InfoOfAll(std::span<const std::string> replies) {
   for (const auto& [name, sum] : sums) ReplaceField(&info, name, std::to_string(sum));
   ReplaceSection(&info, "# Commandstats\r\n", TextOfFigures(commands));
   ReplaceSection(&info, "# Errorstats\r\n", TextOfFigures(errors));
+  ReplaceSection(&info, "# Waitstats\r\n", TextOfFigures(waits));
   ReplaceSection(&info, "# Pools\r\n", TextOfFigures(pools));
   ReplaceSection(&info, "# Keysizes\r\n", TextOfKeySizes(sizes));
   return info;

@@ -1,7 +1,7 @@
 """What to do about the figures of a report: a few sentences, the weightiest first."""
 from __future__ import annotations
 
-from typing import Any, Iterator
+from typing import Any, Iterable, Iterator
 
 # A reply of POOL STATS, a row of POOL PREFIXES or a line of CLIENT LIST, by name.
 Figures = dict[str, Any]
@@ -13,8 +13,8 @@ TELLING_READS_MIN = 1000
 HALF, PRESENT, TWICE = 1, 2, 3  # points of a curve
 
 
-def of(stats: Figures, prefixes: list[Figures], clients: list[Figures]) -> list[str]:
-    found = [*_on_memory(stats), *_on_causes(stats), *_on_prefixes(stats, prefixes), *_on_clients(clients)]
+def of(stats: Figures, prefixes: list[Figures], clients: list[Figures], others: Iterable[Advice] = ()) -> list[str]:
+    found = [*others, *_on_memory(stats), *_on_causes(stats), *_on_prefixes(stats, prefixes), *_on_clients(clients)]
     for pool in stats["pools"]:
         if pool["limit-bytes"] != stats["limit-bytes"]:
             found += _on_curve(pool, f"the max of pool {pool['name']}")

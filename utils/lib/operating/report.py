@@ -1,4 +1,4 @@
-"""Tells what the cache holds, who misses, and whether more memory would help. It ends with advice.
+"""Tells what the cache holds, who misses, whether more memory would help, and what requests wait for. It ends with advice.
 
 Of a cluster it asks the standalone port, which has the figures of all nodes. Most figures come from samples of the last
 five to ten minutes.
@@ -12,7 +12,7 @@ from copying.link import Address, Login, Reply, ReplyError
 from copying.ports import nodes_of, standalone_of
 from copying.primaries import Place
 from copying.target import Refusal
-from operating import advice
+from operating import advice, waits
 from operating.advice import Figures, percent, shown, size
 from operating.node import Node, SingleServer, first_that_answers, print_table
 
@@ -24,7 +24,7 @@ def show(addresses: list[Address], login: Login) -> int:
     node, scope = _with_all_figures(addresses, login)
     stats = _named(node.ask("POOL", "STATS"))
     prefixes = [_named(row) for row in node.ask("POOL", "PREFIXES", "COUNT", str(PREFIX_COUNT))]
-    clients = _clients(node)
+    clients, waited = _clients(node), waits.of(node)
     limit = f" of {size(stats['limit-bytes'])}" if stats["limit-bytes"] else ""
     print(f"{scope or _nodes(stats)}: {stats['keys']:,} keys in {size(stats['bytes'])}{limit}, policy {stats['policy']}.")
     _show_reads(stats)
@@ -39,8 +39,11 @@ def show(addresses: list[Address], login: Login) -> int:
     _show_table(["client", "name", "user", "commands", "received", "sent"],
                 [[client["addr"], client["name"], client["user"], f"{client['tot-cmds']:,}", size(client["tot-net-in"]),
                   size(client["tot-net-out"])] for client in clients[:CLIENT_COUNT]])
+    _show_table(["waited for", "requests since the start", "on average", "in all"],
+                [[wait.cause, f"{wait.requests:,}", f"{1000 * wait.mean_s:,.1f} ms", f"{wait.total_s:,.1f} s"]
+                 for wait in waited])
     print("\nAdvice:")
-    for sentence in advice.of(stats, prefixes, clients):
+    for sentence in advice.of(stats, prefixes, clients, waits.advise(waited)):
         print(f"- {sentence}")
     return 0
 
