@@ -85,6 +85,19 @@ class Curve(WorkloadCase):
                              (("pages", "more"), "syntax")):
             self.assertRaisesRegex(ReplyError, cause, link.call, "POOL", "CURVE", *words)
 
+    def test_refused_writes_would_be_hits_with_more_memory(self):
+        for limit, pool in (("maxmemory {}mb", ()), ("pool pages prefix page: max {}mb policy noeviction", ("pages",))):
+            with self.subTest(limit=limit):
+                ports = [self.single(limit.format(size), "threads 3").port for size in (16, 32)]
+                real = [self.hit_ratio(port) for port in ports]
+                self.assertGreater(real[1] - real[0], 0.1)
+                link = self.link(ports[0])
+                _, ratio, error = curve_of(link, *pool)[3]
+                self.assertLess(error, 0.07)
+                self.assertAlmostEqual(ratio, real[1], delta=error + 0.02)
+                stats = named(link.call("POOL", "STATS"))
+                self.assertGreater(stats["misses-refused"], stats["misses"] / 2)
+
     def test_it_says_when_it_knows_little(self):
         link = self.link(self.single("maxmemory 64mb", CACHE).port)
         self.assertEqual({error for _, _, error in curve_of(link)}, {1})

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "store/keyspace.h"
+#include "store/pool/fill_leases.h"
 #include "store/tier/keyspace_tier.h"
 
 namespace torc {
@@ -25,7 +26,9 @@ size_t KeyspacePartitions::database_count() const {
 
 PartitionData KeyspacePartitions::TakePartition(PartitionId partition) {
   TORC_CHECK(!keyspace_->usage_.is_writing(), "between commands");
-  keyspace_->pools_.NoteCleared(std::nullopt, partition);
+  if (FillLeases* const leases = keyspace_->pools_.fills())
+    leases->NoteCleared(std::nullopt, partition);
+  keyspace_->pools_.workload().NoteHandedOver(partition);
   PartitionData data;
   for (uint32_t i = 0; i <= keyspace_->databases_.size(); ++i) {
     const DbIndex db = i < keyspace_->databases_.size() ? DbIndex(i) : kSystemDb;
@@ -47,6 +50,7 @@ PartitionData KeyspacePartitions::TakePartition(PartitionId partition) {
 
 // NOLINTNEXTLINE(performance-unnecessary-value-param): its tables are moved
 void KeyspacePartitions::PutPartition(PartitionId partition, PartitionData data) {
+  if (!data.empty()) keyspace_->pools_.workload().NoteInherited(partition);
   for (auto& [db, table] : data) {
     Database& database = keyspace_->GetOrMake(db);
     TORC_CHECK(!database.tables[partition.value()].has_keys(), "a partition is in one place");

@@ -17,6 +17,7 @@
 #include "command/observers/client_line.h"
 #include "command/observers/process_totals.h"
 #include "command/pool/pool_writes.h"
+#include "command/pool/refused_writes.h"
 #include "resp/errors.h"
 
 namespace torc {
@@ -200,6 +201,7 @@ bool Dispatcher::RoomFor(Session& session, const Command& command, Argv argv, Re
   if (services_->keyspace->pools().is_pressed() && command.Has(kDenyOom)) [[unlikely]] {
     const std::string refusal = RefusalOfFullPool(*services_, session.db, command, argv);
     if (!refusal.empty()) {
+      NoteRefusedWrite(*services_, session.db, command, argv);
       Refuse(session, &command, reply, refusal);
       return false;
     }
@@ -216,6 +218,7 @@ bool Dispatcher::RoomFor(Session& session, const Command& command, Argv argv, Re
   if (outcome == Eviction::Outcome::kFull &&
       MakeRoomInOwnPool(*services_, session.db, command, argv))
     return true;
+  NoteRefusedWrite(*services_, session.db, command, argv);
   Refuse(session, &command, reply, errors::kOom);
   return false;
 }

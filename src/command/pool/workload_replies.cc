@@ -76,10 +76,14 @@ void WritePoolStats(const WorkloadReport& report, const PoolReport& pool, ReplyW
 }
 
 void ReplyStats(const WorkloadReport& report, ReplyWriter& reply) {
-  reply.Map(3 + kPoolStatsCount);
+  reply.Map(5 + kPoolStatsCount);
   WriteNamedCount(reply, "nodes", report.nodes);
   WriteNamedCount(reply, "seconds", report.covered_ms / 1000);
   WritePoolStats(report, report.all, reply);
+  reply.Bulk("key-bytes");
+  report.memory ? WriteRounded(reply, report.memory->key_bytes) : reply.Null();
+  reply.Bulk("copy-bytes");
+  report.memory ? WriteRounded(reply, report.memory->copy_bytes) : reply.Null();
   reply.Bulk("pools");
   reply.Array(report.pools.size());
   for (const PoolReport& pool : report.pools) {

@@ -84,6 +84,16 @@ PoolReport ReportOfAllKeys(const Services& services) {
   return all;
 }
 
+MemoryUse MemoryUseOf(const Services& services) {
+  MemoryUse use;
+  for (const Services* shard : services.process->shards) {
+    use.key_bytes += static_cast<double>(shard->keyspace->usage().data_bytes());
+    if (const Keyspace* const copies = shard->keyspace->partitions().twin())
+      use.copy_bytes += static_cast<double>(copies->usage().data_bytes());
+  }
+  return use;
+}
+
 size_t SurveyedKeysOfShard(const Services& services) {
   constexpr size_t kOfProcess = 32768;
   constexpr size_t kOfShardMin = 2048;
@@ -126,6 +136,7 @@ class ReportFields {
   ReportFields(std::string_view array, bool* is_valid)
       : fields_(ElementsOf(array)), is_valid_(is_valid) {}
 
+  bool AtEnd() const { return at_ == fields_.size(); }
   std::string_view Next() {
     *is_valid_ &= at_ < fields_.size();
     return at_ < fields_.size() ? fields_[at_++] : "";
@@ -149,7 +160,13 @@ PoolReport ParsePoolReport(std::string_view array, bool* is_valid) {
   PoolReport pool;
   pool.name = TextOf(fields.Next());
   pool.policy = TextOf(fields.Next());
-  ForEachNumberOfPool(pool, [&](double& number) { number = fields.Number(); });
+  // The first release of this format ends with the cause "evicted".
+  const double& last_required = pool.curve.causes[static_cast<size_t>(MissCause::kEvicted)];
+  bool may_end = false;
+  ForEachNumberOfPool(pool, [&](double& number) {
+    if (!may_end || !fields.AtEnd()) number = fields.Number();
+    may_end |= &number == &last_required;
+  });
   *is_valid &= std::ranges::min(pool.curve.variances) >= 0;
   return pool;
 }
@@ -170,6 +187,10 @@ void WorkloadReport::Add(const WorkloadReport& other) {
   nodes += other.nodes;
   tiered_nodes += other.tiered_nodes;
   covered_ms = std::max(covered_ms, other.covered_ms);
+  memory = memory && other.memory
+               ? std::optional(MemoryUse{memory->key_bytes + other.memory->key_bytes,
+                                         memory->copy_bytes + other.memory->copy_bytes})
+               : std::nullopt;
   AddPoolReport(other.all, &all);
   for (const PoolReport& pool : other.pools) {
     const auto same = std::ranges::find(pools, pool.name, &PoolReport::name);
@@ -205,6 +226,7 @@ WorkloadReport ReportWorkload(const Services& services, WithPrefixes with_prefix
   WorkloadReport report{
       .tiered_nodes = services.keyspace->tier() != nullptr ? 1.0 : 0.0,
       .covered_ms = static_cast<double>(services.keyspace->pools().workload().reads().covered_ms()),
+      .memory = MemoryUseOf(services),
       .all = ReportOfAllKeys(services)};
   const size_t limit_bytes = services.eviction->budget().limit_bytes();
   const std::vector<CurveTally> tallies = TalliesOfPools(services, figures.size());
@@ -235,7 +257,7 @@ void ResetWorkload(const Services& services) {
 }
 
 void WriteWorkloadReport(const WorkloadReport& report, ReplyWriter& reply) {
-  reply.Array(5);
+  reply.Array(report.memory ? 7 : 5);
   reply.Bulk(FormatDouble(report.tiered_nodes));
   reply.Bulk(FormatDouble(report.covered_ms));
   WritePoolReport(report.all, reply);
@@ -248,6 +270,9 @@ void WriteWorkloadReport(const WorkloadReport& report, ReplyWriter& reply) {
     reply.Bulk(row.pattern);
     for (const auto figure : kPrefixFigures) reply.Bulk(FormatDouble(row.figures.*figure));
   }
+  if (!report.memory) return;
+  reply.Bulk(FormatDouble(report.memory->key_bytes));
+  reply.Bulk(FormatDouble(report.memory->copy_bytes));
 }
 
 std::optional<WorkloadReport> ParseWorkloadReport(std::string_view reply) {
@@ -259,6 +284,8 @@ std::optional<WorkloadReport> ParseWorkloadReport(std::string_view reply) {
   report.all = ParsePoolReport(fields.Next(), &is_valid);
   const std::vector<std::string_view> pools = ElementsOf(fields.Next());
   const std::vector<std::string_view> rows = ElementsOf(fields.Next());
+  if (!fields.AtEnd())
+    report.memory = {.key_bytes = fields.Number(), .copy_bytes = fields.Number()};
   if (pools.size() > kPoolsMax) return std::nullopt;
   for (const std::string_view pool : pools)
     report.pools.push_back(ParsePoolReport(pool, &is_valid));

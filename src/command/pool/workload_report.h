@@ -25,6 +25,12 @@ struct PoolReport {
   CurveTally curve{};
 };
 
+// Parts of used_memory.
+struct MemoryUse {
+  double key_bytes = 0;   // with their values
+  double copy_bytes = 0;  // of keys that another node leads
+};
+
 struct WorkloadReport {
   // Pools that only the other has are left out: their rule is on its way, or going.
   void Add(const WorkloadReport& other);
@@ -32,9 +38,10 @@ struct WorkloadReport {
   double nodes = 1;
   double tiered_nodes = 0;
   double covered_ms = 0;
-  PoolReport all{};                 // its bytes are used_memory
-  std::vector<PoolReport> pools{};  // none without rules
-  std::vector<PrefixRow> rows{};    // folded
+  std::optional<MemoryUse> memory{};  // nothing if a node is too old to report it
+  PoolReport all{};                   // its bytes are used_memory
+  std::vector<PoolReport> pools{};    // none without rules
+  std::vector<PrefixRow> rows{};      // folded
 };
 
 // --- With all shards borrowed

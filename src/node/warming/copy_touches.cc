@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/cluster_version.h"
+#include "store/workload/key_sample.h"
 
 namespace torc::cluster {
 namespace {
@@ -34,11 +35,13 @@ void TouchOwnKeys(const ShardState& state, const std::vector<TouchedKeys::Key>& 
       continue;
     }
     Entry* const entry = served.sampler().EntryOfHash(db, partition, keys[i].hash);
+    KeySample& sample = served.pools().workload().sample();
     if (keys[i].was_missed != 0) {
-      served.pools().workload().NoteMissAtCopy(db, keys[i].hash, entry);
+      sample.NoteMissAtCopy(db, {{}, keys[i].hash, partition}, entry);
     } else if (entry != nullptr) {
       served.pools().ClockOf(db, entry->key()).Touch(entry);
-      served.pools().workload().NoteHitAtCopy(db, keys[i].hash, *entry);
+      if (keys[i].hash < sample.sampled_below())
+        sample.NoteRead(db, {entry->key(), keys[i].hash, partition}, entry);
     }
   }
 }

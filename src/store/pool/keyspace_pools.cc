@@ -154,14 +154,14 @@ void KeyspacePools::NoteExpiring(DbIndex db, PartitionId partition, const Entry&
 }
 
 void KeyspacePools::NoteCleared(std::optional<DbIndex> db, PartitionId partition) {
-  workload_.NoteCleared();
+  workload_.NoteCleared(db, partition);
   if (FillLeases* const leases = fills()) leases->NoteCleared(db, partition);
 }
 
 void KeyspacePools::NoteAllCleared(std::optional<DbIndex> db) {
-  workload_.NoteCleared();
+  workload_.NoteCleared(db, std::nullopt);
   for (int i = 0; fills() != nullptr && i < keyspace_->options().partition_count; ++i)
-    NoteCleared(db, PartitionId(static_cast<uint16_t>(i)));
+    fills()->NoteCleared(db, PartitionId(static_cast<uint16_t>(i)));
 }
 
 void KeyspacePools::MoveStats(KeyspacePools* to) {

@@ -22,20 +22,27 @@ inline constexpr ScaleSet kAllScales = (1U << kScaleCount) - 1;
 inline bool HasScale(ScaleSet scales, size_t scale) {
   return (scales >> scale & 1) != 0;
 }
+inline ScaleSet OnlyScale(size_t scale) {
+  return static_cast<ScaleSet>(1U << scale);
+}
+inline ScaleSet OtherScales(size_t scale) {
+  return kAllScales ^ OnlyScale(scale);
+}
 
-// More memory cures only the last.
-enum class MissCause : uint8_t { kFirstUse, kExpired, kDeleted, kEvicted };
-inline constexpr std::array<std::string_view, 4> kMissCauseNames = {"first_use", "expired",
-                                                                    "deleted", "evicted"};
+// More memory cures evicted keys and refused writes. Nodes send their counts in this order.
+enum class MissCause : uint8_t { kFirstUse, kExpired, kDeleted, kEvicted, kRefused, kUnknown };
+inline constexpr std::array<std::string_view, 6> kMissCauseNames = {
+    "first_use", "expired", "deleted", "evicted", "refused", "unknown"};
 // The same as fields of POOL STATS.
 inline constexpr std::array<std::string_view, kMissCauseNames.size()> kMissCauseFields = {
-    "misses-first-use", "misses-expired", "misses-deleted", "misses-evicted"};
+    "misses-first-use", "misses-expired", "misses-deleted",
+    "misses-evicted",   "misses-refused", "misses-unknown"};
 
 // Those of several shards or nodes are added.
 struct CurveTally {
   void Add(const CurveTally& other);
   double misses() const { return reads - hits; }
-  // The real misses, shared out as the sampled ones are.
+  // The real misses, shared out as the sampled ones are. If none was sampled, all are unknown.
   double MissesBy(MissCause cause) const;
 
   double reads = 0;

@@ -4,12 +4,14 @@
 #include <limits>
 #include <utility>
 
+#include "base/memory.h"
+
 namespace torc {
 namespace {
 
 constexpr double kUnlimitedBytes = std::numeric_limits<double>::infinity();
 
-// A followed key takes 64 bytes, and up to 20 in lists. All shards together take about 0.5 % of maxmemory, or
+// A followed key takes 80 bytes, and about 20 in lists. All shards together take about 0.6 % of maxmemory, or
 // more where that is small, but never a tenth of what it leaves for keys.
 size_t FollowedKeysMax(const WorkloadRoom& room) {
   constexpr size_t kLimitBytesPerKey = 16384;
@@ -37,6 +39,10 @@ double CapacityBytes(const WorkloadRoom& room, double scale) {
   return std::max(bytes, 0.0) * room.share;
 }
 
+bool IsHeldAnywhere(const FollowedKey& key) {
+  return key.held != 0;
+}
+
 }  // namespace
 
 KeySample::KeySample(Keyspace* keyspace, RecentReads* reads)
@@ -54,7 +60,8 @@ std::optional<bool> KeySample::WasRead(DbIndex db, uint64_t hash) const {
   return place == kNoPlace ? std::nullopt : std::optional(keys_[place].was_read);
 }
 
-FollowedKey* KeySample::FindOrAdd(DbIndex db, uint64_t hash, std::string_view text) {
+FollowedKey* KeySample::FindOrAdd(DbIndex db, const KeyRef& ref) {
+  const uint64_t hash = ref.hash;
   const KeyspacePools& pools = keyspace_->pools();
   if (pools_version_ != pools.version()) Clear();
   if (FollowedKey* const known = Find(db, hash)) return known;
@@ -62,9 +69,12 @@ FollowedKey* KeySample::FindOrAdd(DbIndex db, uint64_t hash, std::string_view te
   if (hash >= sampled_below_) return nullptr;
   if (keys_.size() == keys_.capacity()) keys_.reserve(std::bit_ceil(keys_.size() + 1));
   slots_[SlotOf(db, hash)] = static_cast<Place>(keys_.size());
-  keys_.push_back({.hash = hash,
-                   .db = static_cast<uint16_t>(db.value()),
-                   .pool = pools.active() ? pools.IdOf(db, text) : kDefaultPool});
+  keys_.push_back(
+      {.hash = hash,
+       .db = static_cast<uint16_t>(db.value()),
+       .partition = ref.partition.value(),
+       .pool = pools.active() ? pools.IdOf(db, ref.text) : kDefaultPool,
+       .absence = inherited_.contains(ref.partition) ? MissCause::kUnknown : MissCause::kFirstUse});
   if (2 * keys_.size() > slots_.size()) Reindex();
   return &keys_.back();
 }
@@ -77,10 +87,8 @@ void KeySample::Reindex() {
 // Keys that no cache holds only tell why they are missed: the most recent ones stay, where there is room.
 void KeySample::Thin() {
   const size_t count_max = FollowedKeysMax(room_);
-  const uint32_t time = now().time;
-  for (FollowedKey& key : keys_) caches_.DropExpired(&key, time);
-  const auto is_held = [](const FollowedKey& key) { return key.held != 0; };
-  while (static_cast<size_t>(std::ranges::count_if(keys_, is_held)) > count_max / 4 * 3) {
+  Sweep();
+  while (static_cast<size_t>(std::ranges::count_if(keys_, IsHeldAnywhere)) > count_max / 4 * 3) {
     sampled_below_ -= sampled_below_ / 4 + 1;
     std::erase_if(keys_, [this](const FollowedKey& key) { return key.hash >= sampled_below_; });
   }
@@ -99,12 +107,7 @@ void KeySample::Thin() {
 
 void KeySample::Widen() {
   if (sampled_below_ == Workload::kSampledBelowMax) return;
-  const uint32_t time = now().time;
-  size_t held_count = 0;
-  for (FollowedKey& key : keys_) {
-    caches_.DropExpired(&key, time);
-    held_count += key.held != 0 ? 1 : 0;
-  }
+  const auto held_count = static_cast<size_t>(std::ranges::count_if(keys_, IsHeldAnywhere));
   if (held_count >= FollowedKeysMax(room_) / 4) return;
   sampled_below_ = std::min(2 * sampled_below_ + 1, Workload::kSampledBelowMax);
   SetLimits();
@@ -113,13 +116,26 @@ void KeySample::Widen() {
 void KeySample::Clear() {
   if (pools_version_ != keyspace_->pools().version()) reads_->RestartCurves();
   pools_version_ = keyspace_->pools().version();
+  const bool forgets = !keys_.empty() && keyspace_->usage().key_count() > 0;
+  for (int i = 0; forgets && i < keyspace_->options().partition_count; ++i)
+    NoteInherited(PartitionId(static_cast<uint16_t>(i)));
   keys_ = std::vector<FollowedKey>();
   sampled_below_ = Workload::kSampledBelowMax;
-  cleared_at_.reset();
+  losses_.clear();
   open_write_.reset();
   Reindex();
   SetLimits();
   caches_.Relist();
+}
+
+void KeySample::Sweep() {
+  if (!has_deadlines_ && losses_.empty()) return;
+  has_deadlines_ = false;
+  for (FollowedKey& key : keys_) {
+    DropIfGone(&key);
+    has_deadlines_ |= key.held != 0 && key.first_deadline != FollowedKey::kNever;
+  }
+  losses_.clear();
 }
 
 // --- Limits
@@ -144,73 +160,89 @@ void KeySample::SetLimits() {
   caches_.SetLimits(std::move(limits));
 }
 
-void KeySample::Follow(const WorkloadRoom& room) {
+void KeySample::Follow(const WorkloadRoom& room, int64_t window_ms) {
   if (room.limit_bytes != room_.limit_bytes || room.policy != room_.policy) reads_->RestartCurves();
   room_ = room;
-  const bool is_flushed = cleared_at_.has_value() && keyspace_->usage().key_count() == 0;
+  std::erase_if(inherited_,
+                [&](const auto& since) { return keyspace_->now() - since.second >= window_ms; });
+  const bool is_flushed = !losses_.empty() && keyspace_->usage().key_count() == 0;
+  if (is_flushed) inherited_.clear();
   if (is_flushed || pools_version_ != keyspace_->pools().version()) return Clear();
   SetLimits();
   EndOpenWrite();
+  Sweep();
 }
 
 // --- Reads
 
-[[gnu::noinline]] void KeySample::NoteOtherRead(DbIndex db, uint64_t hash, std::string_view text,
-                                                const Entry* entry) {
+[[gnu::noinline]] void KeySample::NoteOtherRead(DbIndex db, const KeyRef& ref, const Entry* entry) {
   EndOpenWrite();
-  FollowedKey* const key = FindOrAdd(db, hash, text);
+  FollowedKey* const key = FindOrAdd(db, ref);
   if (key != nullptr) entry == nullptr ? NoteMiss(key) : NoteHit(key, *entry);
 }
 
-// Without its name a new key's pool is unknown. It would be a miss at every scale.
-void KeySample::NoteUnnamedMiss(DbIndex db, uint64_t hash) {
-  if (!keyspace_->pools().active() || Find(db, hash) != nullptr)
-    NoteOtherRead(db, hash, {}, nullptr);
+void KeySample::NoteMissAtCopy(DbIndex db, const KeyRef& ref, const Entry* entry) {
+  if (ref.hash >= sampled_below_) return;
+  // So many events take longer than a miss does to arrive.
+  constexpr uint32_t kRecentEvents = 1024;
+  const FollowedKey* const key = Find(db, ref.hash);
+  const bool was_just_refused =
+      key != nullptr && key->was_refused && event_ - key->used_at < kRecentEvents;
+  if (entry != nullptr || was_just_refused) return NoteFilledMiss(db, ref.hash);
+  // Without its name a new key's pool is unknown. It would be a miss at every scale.
+  if (!keyspace_->pools().active() || key != nullptr) NoteOtherRead(db, ref, nullptr);
 }
 
 // The caches that lack the key are filled at once, as the application would fill them.
 void KeySample::NoteHit(FollowedKey* key, const Entry& entry) {
-  const ScaledCaches::Now before = now();
-  caches_.DropExpired(key, before.time);
+  DropIfGone(key);
   // It came with its partition, or before the bound was raised: nobody knows which caches would have it.
-  const bool is_unknown = key->bytes == 0 || key->awaits_fill;
+  const bool is_unknown = key->bytes == 0 || key->awaits_fill || key->was_refused;
   if (!is_unknown)
     reads_->CountSampled({key->pool, key->hash, 1 / share(), key->held, std::nullopt});
   Use(key);
   key->was_read = true;
   if (is_unknown) return Write(key, entry, keyspace_->usage().EntryBytes(entry));
-  const auto deadline = static_cast<uint32_t>(
-      std::min<uint64_t>(uint64_t{before.time} + key->ttl, FollowedKey::kNever));
-  caches_.Fill(PlaceOf(*key), kAllScales & ~key->held, deadline, now());
+  has_deadlines_ |= key->ttl != FollowedKey::kNever;
+  caches_.Fill(PlaceOf(*key), kAllScales & ~key->held, DeadlineAfter(key->ttl), now());
 }
 
 void KeySample::DropIfGone(FollowedKey* key) {
   caches_.DropExpired(key, now().time);
-  if (key->held != 0 && cleared_at_ && event_ - key->used_at >= event_ - *cleared_at_)
-    caches_.Drop(key, kAllScales, MissCause::kDeleted);
+  if (losses_.empty()) return;
+  const DbIndex db(key->db);
+  const PartitionId partition(key->partition);
+  for (const Tables& tables :
+       {Tables(), Tables(db, {}), Tables({}, partition), Tables(db, partition)}) {
+    const auto loss = losses_.find(tables);
+    if (loss == losses_.end() || event_ - key->used_at < event_ - loss->second.event) continue;
+    // A key that was never written cannot have been deleted.
+    if (key->bytes != 0 || loss->second.cause != MissCause::kDeleted)
+      Forget(key, loss->second.cause);
+  }
 }
 
 // `held`: the caches that had the key when it was missed.
 void KeySample::CountMiss(FollowedKey* key, ScaleSet held) {
-  const MissCause cause = HasScale(held, kScaleCount - 1) ? MissCause::kEvicted : key->absence;
+  const MissCause lacked_room = key->was_refused ? MissCause::kRefused : MissCause::kEvicted;
+  const MissCause cause = HasScale(held, kScaleCount - 1) ? lacked_room : key->absence;
   reads_->CountSampled({key->pool, key->hash, 1 / share(), held, cause});
-  if (held == 0) key->uses = 0;
-  const ScaleSet proven = key->proven | (held & key->held);
-  Use(key);
-  key->proven = proven;
 }
 
 void KeySample::NoteMiss(FollowedKey* key) {
   DropIfGone(key);
   CountMiss(key, key->held);
+  Use(key);
   key->awaits_fill = true;
 }
 
 void KeySample::NoteFilledMiss(DbIndex db, uint64_t hash) {
   EndOpenWrite();
   FollowedKey* const key = Find(db, hash);
-  if (key != nullptr && pools_version_ == keyspace_->pools().version())
-    CountMiss(key, key->held_before);
+  if (key == nullptr || pools_version_ != keyspace_->pools().version()) return;
+  CountMiss(key, key->held_before);
+  caches_.UseIn(key, key->held_before);
+  if (key->was_refused) key->held_before = key->held;
 }
 
 // --- Writes
@@ -218,7 +250,7 @@ void KeySample::NoteFilledMiss(DbIndex db, uint64_t hash) {
 [[gnu::noinline]] void KeySample::NoteOtherWrite(DbIndex db, const KeyRef& ref, const Entry& entry,
                                                  bool is_new) {
   if (open_write_ && open_write_->hash != ref.hash) EndOpenWrite();
-  FollowedKey* const key = FindOrAdd(db, ref.hash, ref.text);
+  FollowedKey* const key = FindOrAdd(db, ref);
   if (key == nullptr) return;
   if (is_new) {
     DropIfGone(key);
@@ -247,15 +279,27 @@ void KeySample::EndOpenWrite() {
                                 : usage.EntryBytes(*entry));
 }
 
-// A fill after a real miss would not have happened in the caches that had the key.
 void KeySample::Write(FollowedKey* key, const Entry& entry, size_t bytes) {
-  key->used_at = key->written_at = ++event_;
-  if (IsPlain(*key) && key->bytes == bytes) return Renew(key, entry);
-  const uint32_t deadline = DeadlineOf(entry);
+  key->was_refused = false;
+  if (!IsPlain(*key) || key->bytes != bytes) {
+    Fill(key, bytes, DeadlineOf(entry));
+  } else {
+    key->used_at = key->written_at = ++event_;
+    Renew(key, entry);
+  }
+  last_ttl_ = key->ttl;
+}
+
+// A fill after a real miss would not have happened in the caches that had the key.
+void KeySample::Fill(FollowedKey* key, size_t bytes, uint32_t deadline) {
   caches_.DropExpired(key, now().time);
+  const ScaleSet spared = key->awaits_fill ? key->held : 0;
+  key->awaits_fill = false;
+  key->used_at = ++event_;
+  if (spared == 0) key->written_at = event_;
   key->ttl = TtlOf(deadline);
+  has_deadlines_ |= deadline != FollowedKey::kNever;
   caches_.Resize(key, static_cast<uint32_t>(std::min<size_t>(bytes, UINT32_MAX)));
-  const ScaleSet spared = std::exchange(key->awaits_fill, false) ? key->held : 0;
   caches_.Fill(PlaceOf(*key), kAllScales & ~spared, deadline, now());
 }
 
@@ -264,15 +308,43 @@ void KeySample::Renew(FollowedKey* key, const Entry& entry) {
   key->ttl = TtlOf(deadline);
   key->first_deadline = deadline;
   key->deadlines.fill(deadline);
+  has_deadlines_ |= deadline != FollowedKey::kNever;
+}
+
+// The command has not run, so its key is taken to be a string that lives as long as the last one written.
+void KeySample::NoteRefused(DbIndex db, const KeyRef& ref, size_t value_bytes) {
+  if (ref.hash >= sampled_below_ ||
+      keyspace_->sampler().EntryOfHash(db, ref.partition, ref.hash) != nullptr)
+    return;
+  EndOpenWrite();
+  FollowedKey* const key = FindOrAdd(db, ref);
+  if (key == nullptr) return;
+  DropIfGone(key);
+  key->held_before = key->held;
+  key->was_refused = true;
+  const size_t bytes = AllocationSize(Entry::kHeaderBytes + ref.text.size() + value_bytes);
+  Fill(key, bytes + KeyspaceUsage::kSlotBytes, DeadlineAfter(last_ttl_));
+}
+
+// --- Losses
+
+void KeySample::Forget(FollowedKey* key, MissCause cause) {
+  caches_.Drop(key, kAllScales, cause);
+  key->bytes = 0;
 }
 
 void KeySample::NoteDeleted(DbIndex db, uint64_t hash) {
   FollowedKey* const key = Find(db, hash);
-  if (key != nullptr && key->bytes != 0) caches_.Drop(key, kAllScales, MissCause::kDeleted);
+  if (key != nullptr && key->bytes != 0) Forget(key, MissCause::kDeleted);
 }
 
-void KeySample::NoteCleared() {
-  cleared_at_ = event_;
+void KeySample::NoteGone(std::optional<DbIndex> db, std::optional<PartitionId> partition,
+                         MissCause cause) {
+  losses_[{db, partition}] = {event_, cause};
+}
+
+void KeySample::NoteInherited(PartitionId partition) {
+  inherited_[partition] = keyspace_->now();
 }
 
 }  // namespace torc

@@ -3,50 +3,29 @@
 // memory that the sample has of all keys (Waldspurger and others, "Cache modeling and optimization using
 // miniature simulations", ATC 2017).
 //
-// They evict the worst of a few random members, by a score that imitates the pool's policy. All share
-// what is known of a key's use, so that a hit is one store for all of them.
+// They evict as VictimPicker does (store/victim_picker.h), but take the worst of a few random members where
+// that keeps a list of candidates. One that can evict nothing refuses new keys.
+
+#include <absl/container/inlined_vector.h>
 
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <span>
+#include <optional>
 #include <vector>
 
 #include "base/rng.h"
 #include "store/eviction_policy.h"
 #include "store/pool/pool_rule.h"
+#include "store/workload/followed_key.h"
 #include "store/workload/hit_curve.h"
+#include "store/workload/scaled_s3_fifo.h"
 
 namespace torc {
 
-// A key of the sample, whether or not it exists. Times are coarse, and count from the sample's start.
-struct FollowedKey {
-  static constexpr uint32_t kNever = UINT32_MAX;
-
-  uint64_t hash = 0;
-  uint32_t bytes = 0;
-  // By a clock that counts what happens to sampled keys.
-  uint32_t used_at = 0;
-  uint32_t written_at = 0;
-  uint32_t ttl = kNever;  // of its last write
-  // A cache that has refilled the key has another deadline than one that has kept it.
-  uint32_t first_deadline = kNever;
-  std::array<uint32_t, kScaleCount> deadlines{};
-  uint16_t db = 0;
-  PoolId pool = kDefaultPool;
-  ScaleSet held = 0;
-  ScaleSet held_before = 0;  // just before it was last created
-  ScaleSet listed = 0;       // among the members, where it stays until a sample meets it
-  ScaleSet proven = 0;       // used since it came there
-  uint8_t uses = 0;
-  MissCause absence = MissCause::kFirstUse;  // why the largest cache lacks it, if it does
-  bool was_read = false;                     // since it was last created
-  bool awaits_fill = false;                  // its last read was a real miss
-};
-
 class ScaledCaches {
  public:
-  using Place = uint16_t;  // of a key
+  using Place = FollowedKey::Place;
   // Bytes are those of all keys, not of the sample; infinite if there is no limit.
   struct PoolLimit {
     EvictionPolicy policy = EvictionPolicy::kNoEviction;
@@ -64,11 +43,13 @@ class ScaledCaches {
   };
 
   // `keys` must outlive it.
-  ScaledCaches(std::vector<FollowedKey>* keys, uint64_t seed) : keys_(keys), rng_(seed) {}
+  ScaledCaches(std::vector<FollowedKey>* keys, uint64_t seed);
 
   void SetLimits(Limits limits);
-  // Puts the key into these caches, or renews it there. They evict what does not fit.
+  // Puts the key into these caches, or renews it there. They evict what does not fit, or refuse it.
   void Fill(Place place, ScaleSet scales, uint32_t deadline, Now now);
+  // A read that only these caches have seen.
+  void UseIn(FollowedKey* key, ScaleSet scales);
   void Resize(FollowedKey* key, uint32_t bytes);
   void Drop(FollowedKey* key, ScaleSet scales, MissCause cause);
   void DropExpired(FollowedKey* key, uint32_t time);
@@ -78,12 +59,27 @@ class ScaledCaches {
  private:
   struct PoolMembers {
     std::vector<Place> places;
+    size_t count = 0;  // of those that are held
     double bytes = 0;
   };
   struct Cache {
     std::vector<PoolMembers> pools;
+    size_t count = 0;
     double bytes = 0;
     double samples_times = 1;  // as VictimPicker's
+    ScaledS3Fifo s3_fifo;
+  };
+  // The pools of one policy among which a victim is looked for.
+  struct Scope {
+    struct Part {
+      PoolId pool;
+      double share;  // of the samples
+    };
+    size_t scale = 0;
+    Now now;
+    EvictionPolicy policy = EvictionPolicy::kNoEviction;
+    absl::InlinedVector<Part, 16> parts{};
+    double mean_bytes = 0;
   };
   struct Candidate {
     FollowedKey* key = nullptr;
@@ -91,13 +87,19 @@ class ScaledCaches {
   };
 
   void Enter(Place place, size_t scale);
-  void MakeRoom(size_t scale, PoolId pool, Now now);
-  double GivableBytes(size_t scale, PoolId pool) const;
-  // False if it finds no key that may go.
+  // These three return false if they find no key that may go.
+  bool MakeRoom(size_t scale, PoolId pool, Now now);
   bool EvictFromAny(size_t scale, Now now);
-  bool Evict(size_t scale, const Candidate& victim);
-  void Sample(size_t scale, PoolId pool, double share, Now now, Candidate* best);
-  double Score(const FollowedKey& key, size_t scale, Now now);
+  bool Evict(Scope scope);
+  double GivableBytes(size_t scale, PoolId pool) const;
+  Candidate PickByS3Fifo(const Scope& scope);
+  // The pool whose oldest key on trial is due; nothing if the trial has room.
+  std::optional<PoolId> PoolOfFullTrial(const Scope& scope);
+  // Decides about the pool's oldest key on trial; null if it stays, or has gone.
+  FollowedKey* EndTrial(const Scope& scope, PoolId pool);
+  Candidate PickByScore(const Scope& scope);
+  void Sample(const Scope& scope, Scope::Part part, Candidate* best);
+  double Score(const Scope& scope, const FollowedKey& key);
 
   std::vector<FollowedKey>* keys_;
   Rng rng_;

@@ -65,21 +65,12 @@ KeySurvey& Workload::survey() {
 
 [[gnu::noinline, gnu::flatten]] void Workload::SampleRead(DbIndex db, const KeyRef& key,
                                                           const Entry* entry) {
-  if (db != kSystemDb) served_->sample().NoteRead(db, key.hash, key.text, entry);
+  if (db != kSystemDb) served_->sample().NoteRead(db, key, entry);
 }
 
 [[gnu::noinline]] void Workload::SampleTurn(DbIndex db, const KeyRef& key, const Entry* entry) {
   TakeTurn(db, key.text, entry != nullptr);
   if (key.hash < sampled_below_) SampleRead(db, key, entry);
-}
-
-void Workload::NoteHitAtCopy(DbIndex db, uint64_t hash, const Entry& entry) {
-  if (hash < sampled_below_) sample().NoteRead(db, hash, entry.key(), &entry);
-}
-
-void Workload::NoteMissAtCopy(DbIndex db, uint64_t hash, const Entry* entry) {
-  if (hash >= sampled_below_) return;
-  entry == nullptr ? sample().NoteUnnamedMiss(db, hash) : sample().NoteFilledMiss(db, hash);
 }
 
 [[gnu::noinline, gnu::flatten]] void Workload::SampleWrite(DbIndex db, const KeyRef& key,
@@ -98,8 +89,17 @@ void Workload::NoteMissAtCopy(DbIndex db, uint64_t hash, const Entry* entry) {
   if (parts_ != nullptr && !stays_in_larger_cache) sample().NoteDeleted(db, hash);
 }
 
-void Workload::NoteCleared() {
-  if (parts_ != nullptr) sample().NoteCleared();
+void Workload::NoteCleared(std::optional<DbIndex> db, std::optional<PartitionId> partition) {
+  if (parts_ != nullptr) sample().NoteGone(db, partition, MissCause::kDeleted);
+}
+
+// Should the partition come back, anything may have happened to its keys meanwhile.
+void Workload::NoteHandedOver(PartitionId partition) {
+  if (parts_ != nullptr) sample().NoteGone(std::nullopt, partition, MissCause::kUnknown);
+}
+
+void Workload::NoteInherited(PartitionId partition) {
+  if (parts_ != nullptr) sample().NoteInherited(partition);
 }
 
 size_t Workload::CountHeld() {
@@ -115,7 +115,7 @@ size_t Workload::CountHeld() {
 }
 
 void Workload::Tick(const WorkloadRoom& room, int64_t window_ms) {
-  sample().Follow(room);
+  sample().Follow(room, window_ms);
   if (reads().EndWindowIfDue(window_ms, sample().EstimateKeys())) sample().Widen();
   sampled_below_ = sample().sampled_below();
 }

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string_view>
 
 #include "base/ids.h"
@@ -60,10 +61,6 @@ class Workload {
     if (--turns_[1].reads_left == 0) [[unlikely]]
       TakeTurn(db, key, true);
   }
-  // The key was read a moment ago at another node's copy, which has counted it by prefix. `entry` is what
-  // is here by now; null if nothing is.
-  void NoteHitAtCopy(DbIndex db, uint64_t hash, const Entry& entry);
-  void NoteMissAtCopy(DbIndex db, uint64_t hash, const Entry* entry);
   // The entry has its shape and deadline. A boxed value may be yet to come.
   void NoteWritten(DbIndex db, const KeyRef& key, const Entry& entry, bool is_new = false) {
     if (key.hash < sampled_below_) [[unlikely]]
@@ -84,8 +81,11 @@ class Workload {
     if (key.hash < sampled_below_ && why != Removal::kEviction) [[unlikely]]
       SampleDeletion(db, key.hash, &entry);
   }
-  // Any key may have been deleted.
-  void NoteCleared();
+  // The keys of this database and partition are deleted; nothing stands for any.
+  void NoteCleared(std::optional<DbIndex> db, std::optional<PartitionId> partition);
+  // The partition goes to another keyspace, or comes from one with its keys.
+  void NoteHandedOver(PartitionId partition);
+  void NoteInherited(PartitionId partition);
 
   // --- After Start
 

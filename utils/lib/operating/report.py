@@ -99,9 +99,10 @@ def _show_reads(stats: Figures) -> None:
         print("Nothing was read lately.")
         return
     print(f"Of the last {reads:,} reads, {percent(stats['hits'] / reads, 1)} were hits.")
-    causes = {"first-use": "first uses", "expired": "expired keys", "deleted": "deleted keys", "evicted": "evicted keys"}
+    causes = {"first-use": "first uses", "expired": "expired keys", "deleted": "deleted keys", "evicted": "evicted keys",
+              "refused": "refused writes", "unknown": "not known"}
     found = [f"{words} {percent(stats[f'misses-{cause}'] / stats['misses'])}" for cause, words in causes.items()
-             if stats[f"misses-{cause}"]]
+             if stats.get(f"misses-{cause}")]
     if found:
         print(f"The misses: {', '.join(found)}.")
 
