@@ -43,6 +43,14 @@ const char* RemedyForGone(const Node& node, const TopologyNode& member) {
          "other nodes";
 }
 
+// A node without a disk restarts under a new id, and its old one is a member until its copies are rebuilt.
+bool HasSuccessor(const Node& node, NodeId gone) {
+  return std::ranges::any_of(node.topology().nodes(), [&](const auto& other) {
+    return node.health().Of(other.first) != NodeHealth::kGone && node.AddressOf(gone).has_value() &&
+           HostAndPort(node, other.first) == HostAndPort(node, gone);
+  });
+}
+
 void AddNode(const Node& node, const TopologyNode& member, ClusterHealth* health) {
   const auto judged = static_cast<size_t>(node.health().Of(member.id));
   const std::string_view state = ClusterHealth::kNodeStates[judged];
@@ -53,6 +61,10 @@ void AddNode(const Node& node, const TopologyNode& member, ClusterHealth* health
   };
   const NodeReport* const report = node.health().ReportOf(member.id);
   if (node.health().Of(member.id) == NodeHealth::kGone) {
+    if (HasSuccessor(node, member.id)) {
+      return add(state, "is gone: it has restarted without its data, under a new id",
+                 "The old id stays listed until its copies are rebuilt");
+    }
     return add(state, "is gone: it does not answer", RemedyForGone(node, member));
   }
   if (report == nullptr) return;
