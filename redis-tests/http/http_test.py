@@ -235,12 +235,42 @@ class StatusUsers(HttpTest):
     def test_it_is_for_those_who_may_read_info(self):
         for headers, status in (({}, 401), (basic("default", "wrong"), 401), (basic("", "secret"), 200),
                                 (basic("reader", "pass"), 200), (basic("nobody", "pass"), 403)):
-            for path in ("/", "/v1/status"):
-                self.assertEqual(self.ask(path, headers=headers)[0], status, (path, headers))
+            self.assertEqual(self.ask("/v1/status", headers=headers)[0], status, headers)
+
+    def test_the_page_is_the_same_for_all_and_has_no_figure(self):
+        self.assertEqual(self.ask("/"), (200, self.ask("/", headers=basic("", "secret"))[1]))
+
+    def test_a_wrong_password_is_called_wrong(self):
+        for query, scheme in (("", "Basic"), ("?login=form", "Form")):
+            client = self.client()
+            client.request("GET", "/v1/status" + query, headers=basic("default", "guess"))
+            reply = client.getresponse()
+            self.assertEqual((reply.status, reply.headers["WWW-Authenticate"].split()[0]), (401, scheme))
+            self.assertIn(b"password is wrong", reply.read())
+
+    def test_monitoring_is_no_error_of_a_client_but_a_request_for_a_key_may_be(self):
+        link, client = Client(self.server.port, TIMEOUT_S), self.client()
+        self.addCleanup(link.close)
+        link.call("AUTH", "secret")
+
+        def errors():
+            return re.findall(r"errorstat_(\w+)", link.call("INFO", "errorstats").decode())
+        before = errors()
+        for headers in ({}, basic("reader", "pass"), basic("", "secret")):
+            for path in ("/v1/status", "/v1/workload", "/metrics", "/livez", "/readyz"):
+                self.ask(path, headers=headers, client=client)
+        self.assertEqual((errors(), link.call("ACL", "LOG")), (before, []))
+        self.assertNotRegex(link.call("INFO", "commandstats").decode(),
+                            r"cmdstat_(cluster|pool|hello).*(rejected|failed)_calls=[1-9]")
+        self.assertEqual(self.ask("/v1/keys/k", headers=basic("reader", "pass"), client=client)[0], 403)
+        self.assertIn("NOPERM", errors())
+        self.ask("/metrics", headers=basic("reader", "guess"))
+        self.assertEqual([entry[3] for entry in link.call("ACL", "LOG")], [b"auth", b"command"])
 
     def test_what_a_user_may_not_ask_for_is_left_out(self):
         status = json.loads(self.ask("/v1/status", headers=basic("reader", "pass"))[1])
         self.assertIsNone(status["slowlog"])
+        self.assertRegex(status["failed"]["slowlog"], "^NOPERM")
         self.assertIn("used_memory", status["info"])
 
 

@@ -2,34 +2,21 @@
 """The page of the HTTP port in a headless Chromium.
 
     /usr/bin/python3 page_test.py --server PATH [unittest's arguments]
-
-Needs Debian's packages chromium, chromium-driver and python3-selenium.
 """
 import http.server
 import os
 import re
-import shutil
 import subprocess
-import sys
-import tempfile
 import threading
-import unittest
 
-from selenium import webdriver
-from selenium.webdriver.chrome.service import Service
+from page_case import PageCase, main
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
-from selenium.webdriver.support.ui import WebDriverWait
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
-from cluster_under_test import Client, Cluster, ClusterClient  # noqa: E402
-from free_ports import free_port  # noqa: E402
-from read_through import Application  # noqa: E402
-from server_under_test import Server, take_flags  # noqa: E402
-from standalone_cluster import StandaloneCluster  # noqa: E402
+from cluster_under_test import Client, Cluster, ClusterClient
+from free_ports import free_port
+from read_through import Application
 
-SERVER = ""
-TIMEOUT_S = 30
 MARKUP = "<img/src=x/onerror=document.title='run'>"
 # What a page of somebody else may try; it says what it got.
 OTHER_PAGE = """<!doctype html><title>…</title><script>
@@ -46,18 +33,6 @@ Promise.allSettled(tries).then(all => { document.title = "got:" + all.map(one =>
 </script>"""
 
 
-def start_browser(folder):
-    options = webdriver.ChromeOptions()
-    options.binary_location = "/usr/bin/chromium"
-    for flag in ("--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
-                 "--disable-component-update", "--disable-sync", f"--user-data-dir={folder}"):
-        options.add_argument(flag)
-    if hasattr(os, "geteuid") and os.geteuid() == 0:
-        options.add_argument("--no-sandbox")
-    options.set_capability("goog:loggingPrefs", {"browser": "ALL"})
-    return webdriver.Chrome(service=Service("/usr/bin/chromedriver"), options=options)
-
-
 def fill_cache(port):
     """Half of the reads are hits."""
     application = Application(port)
@@ -67,36 +42,7 @@ def fill_cache(port):
     application.close()
 
 
-class PageTest(unittest.TestCase):
-    @classmethod
-    def setUpClass(cls):
-        folder = tempfile.mkdtemp(prefix="torc-page-")
-        cls.addClassCleanup(shutil.rmtree, folder, ignore_errors=True)
-        cls.browser = start_browser(folder)
-        cls.addClassCleanup(cls.browser.quit)
-
-    def start(self, *settings):
-        self.port = free_port()
-        server = Server(SERVER, "--http-port", str(self.port), *settings)
-        self.addCleanup(server.stop)
-        return server
-
-    def open(self, user=""):
-        self.browser.get_log("browser")  # what there was before
-        self.browser.get(f"http://{user}127.0.0.1:{self.port}/")
-
-    def text(self, selector):
-        return self.browser.execute_script("const found = document.querySelector(arguments[0]);"
-                                           "return found?.innerText ?? found?.textContent ?? ''", selector)
-
-    def wait(self, what, condition):
-        WebDriverWait(self.browser, TIMEOUT_S, 0.1).until(lambda _: condition(), f"{what}; the page says: {self.text('body')}")
-
-    def wait_text(self, selector, part):
-        self.wait(f"no '{part}' in {selector}", lambda: part in self.text(selector))
-
-
-class SingleServer(PageTest):
+class SingleServer(PageCase):
     def test_figures_are_there_and_names_are_text(self):
         server = self.start("--slowlog-log-slower-than", "0", "--threads", "2")
         client = Client(server.port)
@@ -170,8 +116,10 @@ class SingleServer(PageTest):
         self.start("--requirepass", "secret")
         self.open()
         self.assertNotIn("Healthy", self.text("body"))
-        self.open("default:secret@")
+        self.log_in("default", "secret")
         self.wait_text("#state", "Healthy")
+        self.browser.get(f"http://default:secret@127.0.0.1:{self.port}/v1/status")  # the browser keeps this login
+        self.assertIn("used_memory", self.browser.page_source)
         content = OTHER_PAGE.replace("PORT", str(self.port)).encode()
 
         class Other(http.server.BaseHTTPRequestHandler):
@@ -193,10 +141,10 @@ class SingleServer(PageTest):
         self.assertEqual(self.browser.title, "got:")
 
 
-class ClusterNode(PageTest):
+class ClusterNode(PageCase):
     def test_a_node_that_is_lost_is_shown(self):
         self.port = free_port()
-        cluster = Cluster(SERVER, threads=(1,))
+        cluster = Cluster(self.server, threads=(1,))
         self.addCleanup(cluster.stop)
         cluster.nodes[0].start("--http-port", str(self.port))
         for node in cluster.nodes[1:]:
@@ -214,11 +162,7 @@ class ClusterNode(PageTest):
         self.wait_text("#notices", "no leader")
 
     def test_the_cache_is_that_of_all_nodes(self):
-        self.port = free_port()
-        cluster = StandaloneCluster(SERVER, threads=(1,))
-        self.addCleanup(cluster.stop)
-        cluster.nodes[0].options += ["--http-port", str(self.port)]
-        cluster.start_placed()
+        cluster = self.start_cluster()
         fill_cache(cluster.nodes[1].standalone_port)
         self.open()
         self.wait_text("#workload-title", "on 3 nodes")
@@ -228,7 +172,7 @@ class ClusterNode(PageTest):
 
     def test_the_demo_shows_two_carts_and_then_one(self):
         demo = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "utils", "demo", "cart")
-        with subprocess.Popen([demo, "--server", SERVER, "--page"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as shop:
+        with subprocess.Popen([demo, "--server", self.server, "--page"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as shop:
             self.addCleanup(shop.terminate)
             pages = [shop.stdout.readline().split()[1] for _ in "ABC"]
 
@@ -249,7 +193,7 @@ class ClusterNode(PageTest):
 
     def test_a_move_is_shown_with_its_progress(self):
         self.port = free_port()
-        cluster = Cluster(SERVER, threads=(1,), lines=("cluster-move-rate 20kb",))
+        cluster = Cluster(self.server, threads=(1,), lines=("cluster-move-rate 20kb",))
         self.addCleanup(cluster.stop)
         cluster.nodes[0].start("--http-port", str(self.port))
         for node in cluster.nodes[1:]:
@@ -274,5 +218,4 @@ class ClusterNode(PageTest):
 
 
 if __name__ == "__main__":
-    SERVER = os.path.abspath(take_flags(sys.argv, "--server")[0])
-    unittest.main()
+    main()

@@ -39,7 +39,10 @@ HttpReply ReplyForError(std::string_view error) {
   if (!StartsWith(error, "NOAUTH") && !StartsWith(error, "WRONGPASS")) {
     return HttpReply::Text(503, error);
   }
-  HttpReply reply = HttpReply::Text(401, "Log in as a user of this server.");
+  HttpReply reply = HttpReply::Text(
+      401, StartsWith(error, "NOAUTH")
+               ? "Log in as a user of this server."
+               : "The user name or the password is wrong, or the user is disabled.");
   reply.more_headers = "WWW-Authenticate: Basic realm=\"Torc\", charset=\"UTF-8\"\r\n";
   return reply;
 }

@@ -18,6 +18,7 @@ namespace torc {
 namespace {
 
 constexpr std::string_view kWorkloadPath = "/v1/workload";
+constexpr std::string_view kHasLoginForm = "login=form";
 constexpr std::string_view kNobodyAnswers = "The server has closed the connection: try again.";
 
 // Nobody needs a password to hear that the server lives.
@@ -57,8 +58,10 @@ void HttpSession::Answer(HttpRequest request) {
   }
   const auto& methods = route->methods;
   if (std::find(methods.begin(), methods.end(), request_.method) != methods.end()) {
-    if (!route->path.starts_with("/v1/keys"))
-      LookAt(route->path == kWorkloadPath ? ShardClient::Sees::kCluster : ShardClient::Sees::kNode);
+    if (!route->path.starts_with("/v1/keys")) {
+      LookAt({route->path == kWorkloadPath ? ShardClient::Sees::kCluster : ShardClient::Sees::kNode,
+              ShardClient::Purpose::kMonitoring});
+    }
     return (this->*route->handler)();
   }
   std::string allowed;
@@ -69,22 +72,31 @@ void HttpSession::Answer(HttpRequest request) {
   done_(reply);
 }
 
+// To the challenge of HTTP Basic a browser opens a dialog, which cannot say that a password was wrong.
+void HttpSession::AnswerError(std::string_view error) {
+  HttpReply reply = ReplyForError(error);
+  if (reply.status == 401 && request_.query == kHasLoginForm)
+    reply.more_headers = "WWW-Authenticate: Form realm=\"Torc\"\r\n";
+  done_(reply);
+}
+
 // --- The client of the shards
 
 void HttpSession::OpenClient() {
-  client_ = ShardClient::Open(parts_->loop, parts_->connect, sees_);
+  client_ = ShardClient::Open(parts_->loop, parts_->connect, client_kind_);
   client_authorization_.reset();
   client_quorum_ = {};
 }
 
-void HttpSession::LookAt(ShardClient::Sees sees) {
-  if (!parts_->has_standalone_port || std::exchange(sees_, sees) == sees) return;
-  client_.reset();
+void HttpSession::LookAt(ShardClient::Kind kind) {
+  if (!parts_->has_standalone_port) kind.sees = ShardClient::Sees::kNode;
+  if (std::exchange(client_kind_, kind) != kind) client_.reset();
 }
 
 // Only the node's own port reads copies.
 void HttpSession::LookAtKeys(const KeyQuorum& quorum) {
-  LookAt(quorum.read_copies.has_value() ? ShardClient::Sees::kNode : ShardClient::Sees::kCluster);
+  LookAt({.sees = quorum.read_copies.has_value() ? ShardClient::Sees::kNode
+                                                 : ShardClient::Sees::kCluster});
 }
 
 bool HttpSession::IsLoggedIn() const {
@@ -102,7 +114,7 @@ void HttpSession::LogIn(Then then) {
   }
   client_->Ask({std::move(login)}, [this, then = std::move(then)](const auto& replies) {
     if (replies.empty()) return done_(HttpReply::Text(503, kNobodyAnswers));
-    if (replies[0].error()) return done_(ReplyForError(replies[0].text));
+    if (replies[0].error()) return AnswerError(replies[0].text);
     client_authorization_ = request_.authorization;
     then();
   });
@@ -210,8 +222,7 @@ void HttpSession::AnswerReady() {
   }
   Probe({{"PING"}}, [this](const auto& replies) {
     if (replies.empty()) return done_(HttpReply::Text(503, kNobodyAnswers));
-    if (replies[0].error() && !AsksForUser(replies[0]))
-      return done_(ReplyForError(replies[0].text));
+    if (replies[0].error() && !AsksForUser(replies[0])) return AnswerError(replies[0].text);
     if (AsksForUser(replies[0]) && !parts_->has_all_keys->load()) {
       return done_(HttpReply::Text(503, "The data set is being loaded."));
     }
@@ -239,7 +250,7 @@ void HttpSession::AnswerMetrics() {
   const int64_t now_s = parts_->clock->WallMs() / 1000;
   const KeyNames names = ShowsKeys() ? KeyNames::kShown : KeyNames::kHidden;
   AskAsUser(MetricsCommands(names), [this, now_s](const std::vector<Reply>& replies) {
-    if (replies[0].error()) return done_(ReplyForError(replies[0].text));
+    if (replies[0].error()) return AnswerError(replies[0].text);
     done_({.body = MetricsText(replies, now_s),
            .content_type = "text/plain; version=0.0.4; charset=utf-8"});
   });
@@ -249,7 +260,7 @@ void HttpSession::AnswerStatus() {
   if (RefusesName()) return;
   const int64_t now_ms = parts_->clock->WallMs();
   AskAsUser(StatusCommands(), [this, now_ms](const std::vector<Reply>& replies) {
-    if (replies[0].error()) return done_(ReplyForError(replies[0].text));
+    if (replies[0].error()) return AnswerError(replies[0].text);
     done_(HttpReply::Json(StatusJson(replies, now_ms)));
   });
 }
@@ -258,18 +269,14 @@ void HttpSession::AnswerWorkload() {
   if (RefusesName()) return;
   const int64_t now_ms = parts_->clock->WallMs();
   AskAsUser(WorkloadCommands(), [this, now_ms](const std::vector<Reply>& replies) {
-    if (std::ranges::all_of(replies, &Reply::error)) return done_(ReplyForError(replies[0].text));
+    if (std::ranges::all_of(replies, &Reply::error)) return AnswerError(replies[0].text);
     done_(HttpReply::Json(WorkloadJson(replies, now_ms)));
   });
 }
 
-// Nothing in it is secret. But a browser that has logged in for the page does so for /v1/status.
+// It holds no figure, and has its own form to log in for those.
 void HttpSession::AnswerPage() {
-  AskAsUser({{"INFO", "server"}}, [this](const std::vector<Reply>& replies) {
-    if (!replies[0].error()) return done_(StatusPage());
-    // Who has named no user yet may be asked for one who is allowed to.
-    done_(ReplyForError(request_.authorization.empty() ? "NOAUTH" : replies[0].text));
-  });
+  done_(StatusPage());
 }
 
 }  // namespace torc

@@ -75,10 +75,11 @@ class HttpSession final : private SharedReads::Reader {
   bool ShowsKeys() const;
   // If not, it answers the request.
   bool RefusesName() const;
+  void AnswerError(std::string_view error);
   void RunKeyCommand();
   void OpenClient();
-  // Drops client_ if it sees something else.
-  void LookAt(ShardClient::Sees sees);
+  // Drops client_ if it is of another kind.
+  void LookAt(ShardClient::Kind kind);
   void LookAtKeys(const KeyQuorum& quorum);
   // Asks without saying who asks.
   void Probe(std::vector<ShardClient::Command> commands, const ShardClient::OnReplies& then);
@@ -104,7 +105,7 @@ class HttpSession final : private SharedReads::Reader {
   HttpRequest request_;               // that is being answered
   ShardClient::Command key_command_;  // of request_, if that is for one key
   std::unique_ptr<ShardClient> client_;
-  ShardClient::Sees sees_ = ShardClient::Sees::kNode;  // of client_
+  ShardClient::Kind client_kind_;
   // The header that client_ has logged in with, which may be none at all; nothing: it has not.
   std::optional<std::string> client_authorization_;
   KeyQuorum client_quorum_;

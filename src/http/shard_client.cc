@@ -14,13 +14,13 @@
 
 namespace torc {
 
-std::unique_ptr<ShardClient> ShardClient::Open(EventLoop* loop, const Connect& connect, Sees sees) {
+std::unique_ptr<ShardClient> ShardClient::Open(EventLoop* loop, const Connect& connect, Kind kind) {
   std::array<int, 2> ends{};
   if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0) {
     return nullptr;
   }
   Stream stream = Stream::Adopt(loop, ends[0]);
-  connect(ends[1], sees);
+  connect(ends[1], kind);
   if (!stream.open()) return nullptr;
   return std::unique_ptr<ShardClient>(new ShardClient(std::move(stream)));
 }

@@ -31,11 +31,18 @@ class ShardClient final : private StreamHandler {
   using OnReply = std::function<void(std::optional<Reply>)>;
   // The whole cluster, as a client of standalone-port does, only where the node has that port.
   enum class Sees : bool { kNode, kCluster };
+  // See command/session/monitoring_client.h.
+  enum class Purpose : bool { kKeys, kMonitoring };
+  struct Kind {
+    Sees sees = Sees::kNode;
+    Purpose purpose = Purpose::kKeys;
+    bool operator==(const Kind&) const = default;
+  };
   // Takes over a connected socket to be served as a new client's. Any thread.
-  using Connect = std::function<void(int descriptor, Sees sees)>;
+  using Connect = std::function<void(int descriptor, Kind kind)>;
 
   // Null if the process has no descriptors left. `loop` must outlive the client.
-  static std::unique_ptr<ShardClient> Open(EventLoop* loop, const Connect& connect, Sees sees);
+  static std::unique_ptr<ShardClient> Open(EventLoop* loop, const Connect& connect, Kind kind);
 
   // Runs the commands one behind the other, each only when the one before it is answered: what they
   // take together holds up nobody. `then` runs within RunOnce and may destroy the client. One call

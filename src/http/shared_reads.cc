@@ -50,7 +50,7 @@ void SharedReads::Flush(const std::string& authorization, Pipeline& pipeline) {
 
 // No read follows until the login has succeeded: it would run as the default user.
 void SharedReads::LogIn(const std::string& authorization, Pipeline& pipeline) {
-  pipeline.client = ShardClient::Open(loop_, connect_, ShardClient::Sees::kCluster);
+  pipeline.client = ShardClient::Open(loop_, connect_, {.sees = ShardClient::Sees::kCluster});
   if (pipeline.client == nullptr) return;
   pipeline.active = true;
   pipeline.client->Ask({LoginCommand(authorization, "http:shared")},

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "base/text.h"
+#include "http/failed_parts.h"
 #include "http/info_fields.h"
 #include "http/json_writer.h"
 
@@ -63,6 +64,7 @@ class StatusWriter {
     Slowlog();
     Hotkeys();
     Cluster();
+    failures_.Write(&out_);
     out_.Close('}');
     return out_.document() + "\n";
   }
@@ -114,6 +116,7 @@ class StatusWriter {
   bool Begin(std::string_view name, StatusPart part, char bracket) {
     out_.Name(name);
     const Reply& reply = replies_[part];
+    failures_.Note(name, reply);
     if (reply.error() || reply.kind == Reply::Kind::kNull) {
       out_.Null();
       return false;
@@ -270,6 +273,7 @@ class StatusWriter {
 
   const std::vector<Reply>& replies_;
   JsonWriter out_;
+  FailedParts failures_;
 };
 
 }  // namespace

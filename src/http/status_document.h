@@ -15,8 +15,9 @@
 //   hotkeys             HOTKEYS GET, with [key, figure] pairs; null while it has not been started
 //   cluster             {"info": {…}, "nodes": [{…}], "health": {…}, "zone": "…"}, the zone of this
 //                       node; null where there is no cluster
+//   failed              {"slowlog": "NOPERM …"}: the error of each part that is null for one
 //
-// What the user may not ask for is null, too. Pure.
+// Pure.
 
 #include <cstdint>
 #include <string>

@@ -6,6 +6,8 @@
 #include <string_view>
 
 #include "base/text.h"
+#include "command/session/monitoring_client.h"
+#include "http/failed_parts.h"
 #include "http/json_writer.h"
 
 namespace torc {
@@ -69,17 +71,29 @@ void WriteUsers(const Reply& users, JsonWriter& out) {
 
 // Values in CLIENT LIST have no spaces.
 std::string_view ClientField(std::string_view line, std::string_view name) {
-  const size_t at = line.find(" " + std::string(name) + "=");
+  const std::string head = " " + std::string(name) + "=";
+  const bool is_first = line.starts_with(std::string_view(head).substr(1));
+  const size_t at = is_first ? 0 : line.find(head);
   if (at == std::string_view::npos) return {};
-  line.remove_prefix(at + name.size() + 2);
+  line.remove_prefix(line.find('=', at) + 1);
   return line.substr(0, line.find(' '));
 }
 
-void WriteBusiestClients(const Reply& list, JsonWriter& out) {
-  constexpr size_t kClientsMax = 100;
+bool IsBusyClient(std::string_view line) {
+  constexpr int64_t kIdleSecondsMax = 10;
+  const std::optional<int64_t> id = ParseInt64(ClientField(line, "id"));
+  return id && (static_cast<uint64_t>(*id) & kMonitoringClientBit) == 0 &&
+         ClientField(line, "tot-cmds") != "0" &&
+         ParseInt64(ClientField(line, "idle")).value_or(0) <= kIdleSecondsMax;
+}
+
+void WriteBusyClients(const Reply& list, JsonWriter& out) {
+  constexpr size_t kClientsMax = 1000;
   std::multimap<double, std::string_view, std::greater<>> by_rate;
+  int64_t busy_count = 0;
   for (const std::string_view line : Split(list.text, '\n')) {
-    if (line.empty() || ClientField(line, "cmd") == "client|list") continue;
+    if (!IsBusyClient(line)) continue;
+    ++busy_count;
     const auto number = [&](std::string_view name) {
       return ParseDouble(ClientField(line, name)).value_or(0);
     };
@@ -93,13 +107,15 @@ void WriteBusiestClients(const Reply& list, JsonWriter& out) {
       out.Name(name);
       out.Text(ClientField(line, name));
     }
-    for (const std::string_view name : {"age", "tot-cmds", "tot-net-in", "tot-net-out"}) {
+    for (const std::string_view name : {"id", "age", "tot-cmds", "tot-net-in", "tot-net-out"}) {
       out.Name(JsonName(name));
       out.Number(ParseInt64(ClientField(line, name)).value_or(0));
     }
     out.Close('}');
   }
   out.Close(']');
+  out.Name("busy_clients");
+  out.Number(busy_count);
 }
 
 }  // namespace
@@ -115,8 +131,10 @@ std::vector<std::vector<std::string>> WorkloadCommands() {
 
 std::string WorkloadJson(const std::vector<Reply>& replies, int64_t now_unix_ms) {
   JsonWriter out;
+  FailedParts failures;
   const auto add = [&](std::string_view name, WorkloadPart part, const auto& write) {
     out.Name(name);
+    failures.Note(name, replies[part]);
     replies[part].error() ? out.Null() : write(replies[part], out);
   };
   out.Open('{');
@@ -124,8 +142,9 @@ std::string WorkloadJson(const std::vector<Reply>& replies, int64_t now_unix_ms)
   out.Number(now_unix_ms);
   add("stats", kOfPoolStats, WriteMap);
   add("prefixes", kOfPrefixes, WriteMaps);
-  add("clients", kOfClients, WriteBusiestClients);
+  add("clients", kOfClients, WriteBusyClients);
   add("users", kOfUsers, WriteUsers);
+  failures.Write(&out);
   out.Close('}');
   return out.document() + "\n";
 }

@@ -6,10 +6,14 @@
 //   time_unix_ms   when it was asked
 //   stats          POOL STATS
 //   prefixes       POOL PREFIXES
-//   clients        of CLIENT LIST, those with the most commands for each second of their age
+//   clients        of CLIENT LIST, the busy ones: those with a command in the last ten seconds, but for
+//                  the HTTP port's own monitoring. Of more than 1,000, those with the most commands
+//                  for each second of their age
+//   busy_clients   how many there are in all
 //   users          ACL USAGE: {"default": {"tot_cmds": …}}
+//   failed         {"clients": "NOPERM …"}: the error of each part that is null
 //
-// What the user may not ask for is null. Pure.
+// Pure.
 
 #include <cstdint>
 #include <string>

@@ -31,7 +31,7 @@ void DelayedFlush::Look(Shard& shard) {
 
 void DelayedFlush::Begin(const std::string& due) {
   if (client_ != nullptr || loop_->stop_requested()) return;
-  client_ = ShardClient::Open(loop_, connect_, ShardClient::Sees::kCluster);
+  client_ = ShardClient::Open(loop_, connect_, {.sees = ShardClient::Sees::kCluster});
   if (client_ == nullptr) return;
   const std::string key(kFlushKey);
   client_->Ask({{"WATCH", key}, {"GET", key}}, [this, due](const std::vector<Reply>& replies) {

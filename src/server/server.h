@@ -92,10 +92,11 @@ class Server final : public ServerControl {
   Status LoadKeys();
   Status WatchSignals();
   void AcceptOrAwaitProxy(Stream stream, Listeners::Kind kind);
-  void Accept(Stream stream, Listeners::Kind kind);
+  // `id_bits` are set in the client's id.
+  void Accept(Stream stream, Listeners::Kind kind, uint64_t id_bits = 0);
   void AcceptHttp(Stream stream);
   // Those that ask the shards for HTTP clients are clients like any others.
-  void AcceptFromHttp(int descriptor, ShardClient::Sees sees);
+  void AcceptFromHttp(int descriptor, ShardClient::Kind kind);
   void NoteReadiness();
   // While no password is set, clients from other machines are refused.
   bool IsProtectedFrom(const Stream& stream) const;

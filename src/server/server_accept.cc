@@ -43,7 +43,7 @@ void Server::AcceptOrAwaitProxy(Stream stream, Listeners::Kind kind) {
   });
 }
 
-void Server::Accept(Stream stream, Listeners::Kind kind) {
+void Server::Accept(Stream stream, Listeners::Kind kind, uint64_t id_bits) {
   if (kind == Listeners::Kind::kHttp) return AcceptHttp(std::move(stream));
   const bool encrypted = Listeners::IsEncrypted(kind);
   const bool is_memcached = kind >= Listeners::Kind::kMemcached;
@@ -64,7 +64,8 @@ void Server::Accept(Stream stream, Listeners::Kind kind) {
   }
   // In a cluster a memcached client sees one server too.
   const bool is_standalone = kind >= Listeners::Kind::kStandalone && cluster_options_.enabled;
-  const ClientId id = is_standalone ? cluster_->NextStandaloneClient() : ClientId(++last_client_);
+  const ClientId id(id_bits |
+                    (is_standalone ? cluster_->NextStandaloneClient().value() : ++last_client_));
   const ClientProtocol protocol = Listeners::ProtocolOf(kind);
   // One listener deals them out: libuv 1.44 has no flag for a socket that several threads accept from.
   const size_t shard = next_shard_++ % shard_loops_.size();

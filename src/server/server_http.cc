@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "command/session/monitoring_client.h"
 #include "resp/errors.h"
 #include "server/server.h"
 
@@ -18,8 +19,8 @@ void Server::AcceptHttp(Stream stream) {
     return;
   }
   if (http_ == nullptr) {
-    const auto connect = [this](int descriptor, ShardClient::Sees sees) {
-      loop_->Post([this, descriptor, sees] { AcceptFromHttp(descriptor, sees); });
+    const auto connect = [this](int descriptor, ShardClient::Kind kind) {
+      loop_->Post([this, descriptor, kind] { AcceptFromHttp(descriptor, kind); });
     };
     auto port = HttpPort::Start(
         {.connect = connect,
@@ -49,15 +50,16 @@ void Server::NoteReadiness() {
   has_all_keys_ = !shard_->gate().loading;
 }
 
-void Server::AcceptFromHttp(int descriptor, ShardClient::Sees sees) {
+void Server::AcceptFromHttp(int descriptor, ShardClient::Kind kind) {
   Stream stream = Stream::Adopt(loop_.get(), descriptor);
   if (!stream.open() || loop_->stop_requested()) return;
   NoteReadiness();
   // During an upgrade the node serves its own keys, as it did before.
-  const bool is_standalone = sees == ShardClient::Sees::kCluster && cluster_ != nullptr &&
+  const bool is_standalone = kind.sees == ShardClient::Sees::kCluster && cluster_ != nullptr &&
                              cluster_options_.has_standalone_port() &&
                              cluster_->groups(0).state().map().Has(kFeatureTransactions);
-  Accept(std::move(stream), is_standalone ? Listeners::Kind::kStandalone : Listeners::Kind::kPlain);
+  Accept(std::move(stream), is_standalone ? Listeners::Kind::kStandalone : Listeners::Kind::kPlain,
+         kind.purpose == ShardClient::Purpose::kMonitoring ? kMonitoringClientBit : 0);
 }
 
 }  // namespace torc

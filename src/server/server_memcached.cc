@@ -8,7 +8,7 @@ namespace torc {
 
 void Server::StartDelayedFlush() {
   if (!options_.has_memcached_port()) return;
-  const auto connect = [this](int descriptor, ShardClient::Sees /*sees*/) {
+  const auto connect = [this](int descriptor, ShardClient::Kind /*kind*/) {
     Stream stream = Stream::Adopt(loop_.get(), descriptor);
     if (!stream.open()) return;
     const ClientId id =

@@ -30,12 +30,14 @@ void Contains(const std::string& text, const std::string& part) {
   CHECK(text.find(part) != std::string::npos);
 }
 
-TEST_CASE("what may not be asked for is null") {
+TEST_CASE("what may not be asked for is null, with its error") {
   CHECK(Document({{"INFO", Text("# Server\r\nrole:master\r\n")}}) ==
         R"({"time_unix_ms":1000,"info":{"role":"master"},"databases":{},"shards":{},"replicas":{},)"
         R"("types":{},"errors":{},"pools":{},"progress":{},)"
         R"("commands":null,"latency_us":null,"slowlog":null,"hotkeys":null,)"
-        "\"cluster\":null}\n");
+        R"("cluster":null,"failed":{"commands":"NOPERM","latency_us":"NOPERM","slowlog":"NOPERM",)"
+        R"("hotkeys":"NOPERM","cluster":"NOPERM"}})"
+        "\n");
 }
 
 TEST_CASE("fields of which there are several have a place of their own") {

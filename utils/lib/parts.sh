@@ -166,6 +166,7 @@ part_clients() {
     step "cluster clients (threads $threads)" python3 "$clients" --server "$dev_server" --threads "$threads"
   done
   step "page in a browser" /usr/bin/python3 redis-tests/http/page_test.py --server "$dev_server"
+  step "page says what it knows" /usr/bin/python3 redis-tests/http/page_facts_test.py --server "$dev_server"
 }
 
 part_package() {

@@ -8,6 +8,7 @@
 #include "command/observers/client_line.h"
 #include "command/observers/process_totals.h"
 #include "command/services.h"
+#include "command/session/monitoring_client.h"
 
 namespace torc {
 namespace {
@@ -95,6 +96,7 @@ void NoteRefusal(const Services& services, const Session& session, AclReason rea
 
 void NoteRefusal(const Services& services, const Session& session, const AclVerdict& verdict,
                  AclContext context, const Command& command, Argv argv) {
+  if (IsMonitoringClient(session)) return;
   AclReason reason = AclReason::kCommand;
   std::string object = command.full_name;
   if (verdict.denial == AclDenial::kDatabase) {

@@ -1,4 +1,5 @@
 #include "command/dispatch/dispatcher.h"
+#include "command/session/monitoring_client.h"
 
 #include <algorithm>
 #include <string>
@@ -229,7 +230,7 @@ void Dispatcher::OnNewKey(DbIndex db, std::string_view key) {
 [[gnu::noinline]] void Dispatcher::CountReplyError(Session& session, size_t reply_from,
                                                    const Command* command) {
   const Buffer& out = session.replies.bytes();
-  if (session.internal) return;
+  if (session.internal || IsMonitoringClient(session)) return;
   const std::string_view line(out.data() + reply_from + 1, out.size() - reply_from - 1);
   const bool counted = std::exchange(session.error_counted, false);
   if (!counted) services_->stats->CountError(line.substr(0, line.find('\r')));

@@ -18,6 +18,7 @@
 #include "command/observers/process_totals.h"
 #include "command/pool/pool_writes.h"
 #include "command/pool/refused_writes.h"
+#include "command/session/monitoring_client.h"
 #include "resp/errors.h"
 
 namespace torc {
@@ -168,7 +169,7 @@ const Command* Dispatcher::Resolve(Session& session, Argv argv, const Command* c
 
 void Dispatcher::Refuse(Session& session, const Command* command, ReplyWriter& reply,
                         std::string_view error) {
-  if (command != nullptr && services_->stats != nullptr) {
+  if (command != nullptr && services_->stats != nullptr && !IsMonitoringClient(session)) {
     ++services_->stats->by_command[command->index].rejected_calls;
   }
   session.unfinished.reset();

@@ -138,6 +138,10 @@ void MemorySection(InfoWriter& out, const Services& services) {
     Zeros(out, {"mem_replication_backlog", "mem_total_replication_buffers", "mem_clients_slaves"});
   }
   Zeros(out, {"mem_cluster_links"});
+  out.Field("mem_cluster_copies", Sum(services, [](const Keyspace& keyspace) {
+              const Keyspace* const copies = keyspace.partitions().twin();
+              return uint64_t{copies == nullptr ? 0 : copies->usage().data_bytes()};
+            }));
   int64_t defrag_percent = 0;
   for (const Keyspace* keyspace : services.process->dataset->shards()) {
     defrag_percent = std::max(defrag_percent, keyspace->stats().defrag_percent);
