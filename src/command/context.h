@@ -77,8 +77,8 @@ class CommandContext {
   const Services& services;
   // Of a script (Dispatcher::TryScript). Its handler clears it if the trial fails.
   bool is_trial = false;
-  // The trial is to stay in one slot of a cluster, and not on one shard (Dispatcher::ExecuteInSlot).
-  bool is_in_slot = false;
+  // The trial is to stay in one partition, and not on one shard (Dispatcher::ExecuteAtLeader).
+  bool is_at_leader = false;
 
   // The same caller running another command, inside this one: its changes join this one's.
   CommandContext For(const Command& other, Argv other_argv, ReplyWriter& other_reply) const {

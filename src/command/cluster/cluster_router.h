@@ -63,8 +63,9 @@ class ClusterRouter {
                                            Argv /*argv*/) {
     return {};
   }
-  // The same for a script that is tried in its slot: false if the call has to be coordinated.
-  virtual bool StaysInSlot(const Session& /*script*/, const Command& /*command*/, Argv /*argv*/) {
+  // The same for a script that is tried at its leader: false if the call has to be coordinated.
+  virtual bool StaysInPartition(const Session& /*script*/, const Command& /*command*/,
+                                Argv /*argv*/) {
     return false;
   }
 

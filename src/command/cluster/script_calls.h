@@ -25,7 +25,7 @@ inline const Command& OtherFormOf(const CommandRegistry& commands, const Command
 }
 // For a call that is not coordinated: whether it is a script of a client of standalone-port, on this
 // node or another. It runs at the leader of its declared keys, and is coordinated if it needs more.
-inline bool IsTriedInSlot(const Session& session, const Command& command) {
+inline bool IsTriedAtLeader(const Session& session, const Command& command) {
   return RunsScript(command) && !session.internal &&
          (session.standalone || session.stamp != nullptr);
 }

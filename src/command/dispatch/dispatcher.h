@@ -118,8 +118,8 @@ class Dispatcher final : public NewKeyListener {
   Outcome ExecutePrefixed(Session& session, const Command& prefix, Argv argv, UnixMs now);
   // --- dispatcher_stamp.cc: Run for a session with a stamp.
   void RunStamped(CommandContext& context, const KeyRef& hint, size_t reply_from);
-  // --- dispatcher_slot.cc: an admitted script for which IsTriedInSlot.
-  Outcome ExecuteInSlot(Session& session, const Command& command, Argv argv, UnixMs now);
+  // --- dispatcher_leader_trial.cc: an admitted script for which IsTriedAtLeader.
+  Outcome ExecuteAtLeader(Session& session, const Command& command, Argv argv, UnixMs now);
   // Calls a script's handler, and counts the call unless the trial fails.
   bool RunTrial(CommandContext& context, size_t reply_from);
   // --- dispatcher_access.cc: false, with the error replied, if the session's user may not.

@@ -251,8 +251,8 @@ template <bool kCalm>
   }
   const Outcome slice = kCalm ? Outcome::kDone : RunSlice(*services_, session, *command, argv, now);
   if (slice != Outcome::kDone) return slice;
-  if (!kCalm && IsTriedInSlot(session, *command))
-    return ExecuteInSlot(session, *command, argv, now);
+  if (!kCalm && IsTriedAtLeader(session, *command))
+    return ExecuteAtLeader(session, *command, argv, now);
   Session* const before = services_->outbox->BeginExecuting(&session);
   CommandContext context(*command, argv, session, reply, now,
                          of_keys == nullptr ? *services_ : *of_keys, &changes_);

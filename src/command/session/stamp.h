@@ -15,7 +15,7 @@ namespace torc {
 
 struct Stamp {
   // No command's name begins with either. A release that would run a script as any other write, and
-  // leave it half done where it reaches beyond its slot, does not know the second.
+  // leave it half done where it reaches beyond its partition, does not know the second.
   static constexpr uint8_t kOfWrite = 0;
   static constexpr uint8_t kOfTrial = 1;
 

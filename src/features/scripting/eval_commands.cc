@@ -51,7 +51,7 @@ void RunInTurn(CommandContext& context, Scripting::Call& call, const CachedScrip
 }
 
 void EvalWith(CommandContext& context, ArgCursor args, ScriptAccess access) {
-  if (context.is_trial && !context.is_in_slot) return TryCached(context, args, access);
+  if (context.is_trial && !context.is_at_leader) return TryCached(context, args, access);
   context.services.dispatcher->AnnounceScript(context);
   const std::string_view body = args.Next();
   Scripting::Call call;
@@ -67,7 +67,7 @@ void EvalWith(CommandContext& context, ArgCursor args, ScriptAccess access) {
 }
 
 void EvalShaWith(CommandContext& context, ArgCursor args, ScriptAccess access) {
-  if (context.is_trial && !context.is_in_slot) return TryCached(context, args, access);
+  if (context.is_trial && !context.is_at_leader) return TryCached(context, args, access);
   context.services.dispatcher->AnnounceScript(context);
   const std::string_view sha = args.Next();
   if (sha.size() != kShaBytes) return context.reply.Error(errors::kNoScript);

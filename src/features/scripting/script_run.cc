@@ -24,7 +24,7 @@ constexpr const char* kTrialFailedText = "ERR The script needs all shards";
 // A script that takes longer is run again with all shards, so that it can be killed and others hear BUSY.
 constexpr int64_t kTrialNsMax = 5 * kNsPerMs;
 // In a cluster it is run again by its client's node, where it delays no other node's requests.
-constexpr int64_t kTrialInSlotNsMax = 100 * kNsPerMs;
+constexpr int64_t kTrialAtLeaderNsMax = 100 * kNsPerMs;
 constexpr std::string_view kBusyFunction =
     "BUSY Redis is busy running a script. You can only call FUNCTION KILL or SHUTDOWN NOSAVE.";
 
@@ -103,7 +103,7 @@ bool ScriptRun::KeysAreDeclared(const Command& command) const {
   });
 }
 
-// Whether the call concerns nothing but keys of the trial's slot, or else of this shard that nobody
+// Whether the call concerns nothing but keys of the trial's partition, or else of this shard that nobody
 // waits for or tracks. A call that the ACL refuses does not: the log of refusals names the client,
 // which may live elsewhere.
 bool ScriptRun::StaysInTrial(const Command& command) const {
@@ -111,12 +111,12 @@ bool ScriptRun::StaysInTrial(const Command& command) const {
     return false;
   if (command.reach != Reach::kKeys) {
     const std::string_view name = command.full_name;
-    return name == "time" || (name == "select" && !context_->is_in_slot) || name == "ping" ||
+    return name == "time" || (name == "select" && !context_->is_at_leader) || name == "ping" ||
            name == "echo";
   }
   const Services& services = context_->services;
-  if (context_->is_in_slot)
-    return !keys_.empty() && services.cluster_router->StaysInSlot(*session_, command, argv_);
+  if (context_->is_at_leader)
+    return !keys_.empty() && services.cluster_router->StaysInPartition(*session_, command, argv_);
   if (IsObserved(services, *session_, command, argv_)) return false;
   // The first declared key has brought the script here.
   const uint32_t position = command.has_one_key ? FirstKeyPosition(command, argv_.size()) : 0;
@@ -167,7 +167,7 @@ std::string_view ScriptRun::RefusalOf(const Command& command) {
     return "ERR A script with the flag only-declared-keys can touch nothing but its KEYS";
   }
   ClusterRouter* const cluster = context_->services.cluster_router;
-  return cluster == nullptr || remote_ != nullptr || context_->is_in_slot
+  return cluster == nullptr || remote_ != nullptr || context_->is_at_leader
              ? std::string_view()
              : cluster->RefusalInScript(*session_, command, argv_);
 }
@@ -237,7 +237,7 @@ const char* ScriptRun::Look() {
   const Services& services = context_->services;
   if (is_trial_) {
     killed_ = services.process->clock->MonoNs() - began_ns_ >
-              (context_->is_in_slot ? kTrialInSlotNsMax : kTrialNsMax);
+              (context_->is_at_leader ? kTrialAtLeaderNsMax : kTrialNsMax);
     return killed_ ? kTrialFailedText : nullptr;
   }
   const int64_t limit_ms = scripting_->options().busy_reply_threshold_ms;

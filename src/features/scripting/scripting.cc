@@ -147,7 +147,7 @@ bool Scripting::Execute(CommandContext& context, const Call& call, LuaVm& vm, Ru
   const bool is_unit = run.remote() == nullptr;
   if (is_unit) services.feed->BeginUnit();
   if (run.is_trial()) {
-    const bool may_be_borrowed = context.is_in_slot && !call.keys.empty();
+    const bool may_be_borrowed = context.is_at_leader && !call.keys.empty();
     runner->trial.Begin(
         may_be_borrowed ? &context.Owner(context.Key(call.keys[0])) : services.keyspace,
         services.feed);
@@ -162,7 +162,7 @@ bool Scripting::Execute(CommandContext& context, const Call& call, LuaVm& vm, Ru
   if (run.has_failed_trial()) {
     runner->trial.TakeBack();
     run.UncountCalls();
-    if (!context.is_in_slot) call.script->runs_alone = kRunsAloneAfterFailure;
+    if (!context.is_at_leader) call.script->runs_alone = kRunsAloneAfterFailure;
     run.context().is_trial = false;
   } else if (run.is_trial()) {
     runner->trial.Keep();
@@ -172,7 +172,7 @@ bool Scripting::Execute(CommandContext& context, const Call& call, LuaVm& vm, Ru
 }
 
 void Scripting::Run(CommandContext& context, Call call) {
-  const bool memory_full = !context.is_in_slot && MemoryIsFull(context);
+  const bool memory_full = !context.is_at_leader && MemoryIsFull(context);
   if (!MayRun(context, call, memory_full)) return;
   const ScriptCalls* const remote = RemoteCallsOf(context.session);
   if (remote != nullptr && remote->may_pause()) return RunApart(context, call, memory_full);

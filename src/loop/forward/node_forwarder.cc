@@ -266,7 +266,7 @@ Route NodeForwarder::Reroute(Session& session, const Command& command, Argv argv
   if (!is_elsewhere && !route.is_local()) return route;
   if (command.Is(Fanout::kWatch)) return RouteWatch(connection, argv, route);
   if (route.is_local()) return RouteLocal(connection, command, route);
-  if (IsTriedInSlot(session, command)) return SendTrial(connection, command, argv, route.slot);
+  if (IsTriedAtLeader(session, command)) return SendTrial(connection, command, argv, route.slot);
   if (const auto leased = RouteUnderLease(connection, command, argv, route.slot)) return *leased;
   return Forward(connection, command, argv, route);
 }

@@ -42,7 +42,7 @@ bool NodeForwarder::IsCutOffFromLeader(int slot) const {
 bool NodeForwarder::MayTakeDetour(const Session& session, const Command& command, Argv argv) const {
   const cluster::ShardAvailable& available = state_.available;
   if (available.in_use() && !available.AreAllStrong(session.db, command, argv)) return false;
-  return command.Has(kRunsQueue) || IsTriedInSlot(session, command) ||
+  return command.Has(kRunsQueue) || IsTriedAtLeader(session, command) ||
          parts_.groups->calls().coordinator().RunsAtLeader(command, argv);
 }
 

@@ -77,14 +77,15 @@ std::optional<Route> TxnCoordinator::RouteOf(const Session& client, const Comman
       (command.has_one_key || SlotOfCall(command, argv, {}, &slot, grouping))) {
     return std::nullopt;
   }
-  if (row.way == Way::kScript && MayTryInSlot(client, command, argv) && trials_.Admits(argv[1]))
+  if (row.way == Way::kScript && MayTryAtLeader(client, command, argv) && trials_.Admits(argv[1]))
     return std::nullopt;
   return row.plan != nullptr || row.refusal.empty() ? kCoordinatedRoute
                                                     : Route::Refused(row.refusal);
 }
 
 // Functions are not tried: the leader may lack a library that this node has.
-bool TxnCoordinator::MayTryInSlot(const Session& client, const Command& command, Argv argv) const {
+bool TxnCoordinator::MayTryAtLeader(const Session& client, const Command& command,
+                                    Argv argv) const {
   int slot = kNoSlot;
   if (command.Has(kRunsFunction) || !RunsScript(command) || !client.standalone ||
       client.reply_mode != ReplyMode::kOn || IsObservedHere(client) ||
@@ -260,7 +261,7 @@ TxnRequest TxnCoordinator::RequestOf(Session& client, const Command& command, Ar
 void TxnCoordinator::Begin(Session& client, const Command& command, Argv argv) {
   const uint64_t number = last_number_ += kAttemptNumbers;
   TxnRequest request = RequestOf(client, command, argv);
-  if (MayTryInSlot(client, command, argv)) trials_.NoteCoordinated(argv[1]);
+  if (MayTryAtLeader(client, command, argv)) trials_.NoteCoordinated(argv[1]);
   if (command.Is(Fanout::kWatch)) AddWatches(client, number, &request);
   client.cluster->coordinated = number;
   Add(number, client, std::move(request));

@@ -61,7 +61,7 @@ class TxnCoordinator {
 
   void Receive(CallMessage&& message);
   bool IsObservedHere(const Session& client) const;
-  bool MayTryInSlot(const Session& client, const Command& command, Argv argv) const;
+  bool MayTryAtLeader(const Session& client, const Command& command, Argv argv) const;
   std::optional<Route> RouteOfQueue(const Session& client) const;
   TxnRequest::Item ItemOf(const Command& command, Argv argv, DbIndex db) const;
   size_t TravellingBytes(const Command& command, Argv argv) const;

@@ -275,7 +275,7 @@ Route CallRouter::JudgeElsewhere(Session& session, const Command& command,
   const PartitionId partition = state_->PartitionOfSlot(session.slot);
   const ReadLevel level = ReadLevelOf(session);
   const bool takes_copy = level.copies != ReadCopies::kMost && MayReadCopy(command) &&
-                          session.transaction == nullptr && !IsTriedInSlot(session, command);
+                          session.transaction == nullptr && !IsTriedAtLeader(session, command);
   if (session.visiting || ((session.forward_round != 0 || session.standalone) && !takes_copy)) {
     // A read of a copy has no place in its client's order, so later commands may overtake it.
     if (!session.reads_copy) NoteRefused(session);

@@ -53,7 +53,7 @@ class CallRouter final : public ClusterRouter {
   bool AdmitsLookup(PartitionId partition) override;
   std::string_view RefusalInScript(const Session& script, const Command& command,
                                    Argv argv) override;
-  bool StaysInSlot(const Session& script, const Command& command, Argv argv) override;
+  bool StaysInPartition(const Session& script, const Command& command, Argv argv) override;
   bool IsLocked(const Command& command, Argv argv) override;
   void HoldServed(Session& session) override { state_->replies.HoldServed(session); }
   // Any owner takes a write of available keys, which is idempotent. Only the leader has receipts.

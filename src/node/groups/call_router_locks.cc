@@ -42,7 +42,7 @@ std::optional<MonoUs> CallRouter::LockedSince(const Command& command, Argv argv,
   if (command.reads_one_key && !command.Has(kMayReplicate) &&
       !state_->Of(partition).locks.has_transactions())
     return std::nullopt;
-  // A script may touch any key of its slot.
+  // A script may touch any key of its partition.
   if (is_script) needed.AddWhole(LockMode::kExclusive);
   for (const CallKey& key : KeysOfCall(command, DbIndex(0), argv)) {
     needed.Add(state_->keyspace().HashOf(key.text), key.mode);
@@ -63,9 +63,9 @@ std::optional<Route> CallRouter::JudgeLocks(const Session& session, const Comman
   std::optional<MonoUs> since;
   if (session.transaction == nullptr) {
     // A trial that meets a lock on another key is taken back.
-    since =
-        LockedSince(command, argv, session.slot,
-                    IsTriedInSlot(session, command) ? Touches::kOnlyItsKeys : Touches::kWhatItMay);
+    since = LockedSince(
+        command, argv, session.slot,
+        IsTriedAtLeader(session, command) ? Touches::kOnlyItsKeys : Touches::kWhatItMay);
   } else if (command.Has(kRunsQueue)) {
     std::vector<std::string_view> views;
     for (size_t i = 0; i < session.transaction->size(); ++i) {
@@ -111,7 +111,7 @@ bool CallRouter::AwaitsLock(const Command& command, Argv argv) {
   return since.has_value() && state_->now() < *since + kLockIsStuckUs;
 }
 
-bool CallRouter::StaysInSlot(const Session& script, const Command& command, Argv argv) {
+bool CallRouter::StaysInPartition(const Session& script, const Command& command, Argv argv) {
   return calls_->coordinator().RunsAtLeader(command, argv) &&
          RefusalWithin(state_->by_partition(), script, command, argv).empty() &&
          !LockedSince(command, argv, script.script_caller->slot).has_value();

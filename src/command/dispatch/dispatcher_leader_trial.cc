@@ -1,4 +1,4 @@
-// Dispatcher: a script that runs at the leader of its slot as a trial (store/trial.h), and is taken back
+// Dispatcher: a script that runs at the leader of its partition as a trial (store/trial.h), and is taken back
 // if it reaches further (node/txn/README.md).
 
 #include <string>
@@ -8,7 +8,8 @@
 
 namespace torc {
 
-Outcome Dispatcher::ExecuteInSlot(Session& session, const Command& command, Argv argv, UnixMs now) {
+Outcome Dispatcher::ExecuteAtLeader(Session& session, const Command& command, Argv argv,
+                                    UnixMs now) {
   const Stamp* const stamp = std::exchange(session.stamp, nullptr);
   Buffer& out = session.replies.bytes();
   const size_t reply_from = out.size();
@@ -20,7 +21,7 @@ Outcome Dispatcher::ExecuteInSlot(Session& session, const Command& command, Argv
                         services_->eviction->MakeRoom(0) != Eviction::Outcome::kFull);
   ReplyWriter reply(&out, session.protocol);
   CommandContext context(command, argv, session, reply, now, *services_, &changes_);
-  context.is_in_slot = true;
+  context.is_at_leader = true;
   const uint64_t changes = services_->keyspace->stats().changes;
   Session* const before = services_->outbox->BeginExecuting(&session);
   services_->feed->BeginUnit();
