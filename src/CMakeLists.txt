@@ -92,9 +92,18 @@ target_link_libraries(torc_lsm PRIVATE ${ROCKSDB_LIBRARY})
 torc_room(config DEPS torc_crypt torc_host torc_engine torc_net torc_base)
 torc_room(http DEPS torc_config torc_host torc_engine torc_net torc_base)
 target_link_libraries(torc_http PRIVATE ${HTTP_PARSER_LIBRARY})
-# Its page is a file of its own, which browsers get as it is.
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS http/status_page.html)
-file(READ http/status_page.html TORC_STATUS_PAGE)
+# Browsers get its page as one file. The scripts are joined in this order, and share one scope.
+set(page_scripts basics samples charts tables server workload tasks cluster notices rounds)
+list(TRANSFORM page_scripts REPLACE ".+" "http/page/\\0.js")
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS http/page/page.html http/page/style.css ${page_scripts})
+set(TORC_PAGE_SCRIPT "")
+foreach(script IN LISTS page_scripts)
+  file(READ ${script} text)
+  string(APPEND TORC_PAGE_SCRIPT "${text}\n")
+endforeach()
+file(READ http/page/style.css TORC_PAGE_STYLE)
+file(READ http/page/page.html text)
+string(CONFIGURE "${text}" TORC_STATUS_PAGE @ONLY)
 file(CONFIGURE OUTPUT http/status_page_html.cc @ONLY CONTENT [[
 #include "http/status_page.h"
 const std::string_view torc::kStatusPageHtml = R"torc_html(@TORC_STATUS_PAGE@)torc_html";

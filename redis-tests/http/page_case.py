@@ -9,12 +9,12 @@ import tempfile
 import unittest
 from collections.abc import Callable
 
-from selenium import webdriver  # type: ignore[import]
-from selenium.common.exceptions import TimeoutException  # type: ignore[import]
-from selenium.webdriver.chrome.service import Service  # type: ignore[import]
-from selenium.webdriver.common.by import By  # type: ignore[import]
-from selenium.webdriver.common.keys import Keys  # type: ignore[import]
-from selenium.webdriver.support.ui import WebDriverWait  # type: ignore[import]
+from selenium import webdriver
+from selenium.common.exceptions import TimeoutException
+from selenium.webdriver.chrome.service import Service
+from selenium.webdriver.common.by import By
+from selenium.webdriver.common.keys import Keys
+from selenium.webdriver.support.ui import WebDriverWait
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 from cluster_under_test import Client  # noqa: E402

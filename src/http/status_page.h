@@ -1,6 +1,6 @@
 #pragma once
 
-// The page at /: status_page.html as it is, embedded by CMake. It reads /v1/status.
+// The page at /: the files of page/, joined and embedded by CMake. It reads /v1/status.
 
 #include <string>
 #include <string_view>
@@ -9,7 +9,7 @@
 
 namespace torc {
 
-// status_page.html.
+// The whole page.
 extern const std::string_view kStatusPageHtml;
 
 // The page, with a Content-Security-Policy that lets its own script and style run, and nothing else.
