@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Hits at equal resident memory, beside Valkey and memcached, and how well POOL CURVE predicts them (TRACES.md).
+"""Hits at equal resident memory, beside Valkey and memcached (TRACES.md).
 
 utils/bench/traces.py --ours SERVER --peer valkey-server --traces FOLDER [--loads NAME …] [--only-ours]
 utils/bench/traces.py --ours SERVER --cluster [MEGABYTES_OF_A_NODE]
@@ -18,14 +18,13 @@ import struct
 import subprocess
 import sys
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from concurrent.futures import ProcessPoolExecutor
 from dataclasses import dataclass
 
 from cluster_footprint import resident_mb
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "redis-tests", "support"))
-from cluster_under_test import Client  # noqa: E402
 from free_ports import free_port  # noqa: E402
 from read_through import BATCH, VALUE_BYTES_MAX, Application, MemcachedApplication, Outcome, Request, zipf  # noqa: E402
 from server_under_test import Server  # noqa: E402
@@ -52,7 +51,6 @@ class Load:
 class Run:
     outcome: Outcome
     resident_mb: float
-    curve: list[tuple[float, float]]  # of Torc: hit ratios and their errors
 
 
 def published_sizes(folder: str) -> list[int]:
@@ -107,26 +105,34 @@ def redis_like(binary: str, policy: str, limit_mb: float) -> Iterator[tuple[int,
         server.stop()
 
 
+def base_mb_of(load: Load) -> int:
+    return max(sum(size for _, size, _ in set(load.requests)) // MB // 16, 8)
+
+
+def play(load: Load, application: Application, when_warm: Callable[[], object],
+         now_and_then: Callable[[], object] = lambda: None) -> Outcome:
+    """The first quarter warms the cache, and does not count."""
+    began, batches = time.monotonic(), itertools.count(1)
+
+    def after_batch() -> None:
+        count = next(batches)
+        if count % 20 == 0:
+            now_and_then()
+        if load.reads_per_s:
+            time.sleep(max(began + count * BATCH / load.reads_per_s - time.monotonic(), 0))
+    warming = len(load.requests) // 4
+    application.run(load.requests[:warming], after_batch)
+    when_warm()
+    return application.run(load.requests[warming:], after_batch)
+
+
 def replay(load: Load, binary: str, policy: str, limit_mb: float) -> Run:
-    """The first quarter warms the cache. Resident memory is the mean over the rest."""
+    """Resident memory is the mean once the cache is warm."""
     with memcached(limit_mb) if policy == "memcached" else redis_like(binary, policy, limit_mb) as (port, pid):
         application = MemcachedApplication(port) if policy == "memcached" else Application(port)
-        began, batches, resident = time.monotonic(), itertools.count(1), []
-
-        def after_batch() -> None:
-            count = next(batches)
-            if count % 20 == 0:
-                resident.append(resident_mb(pid))
-            if load.reads_per_s:
-                time.sleep(max(began + count * BATCH / load.reads_per_s - time.monotonic(), 0))
-        warming = len(load.requests) // 4
-        application.run(load.requests[:warming], after_batch)
-        resident.clear()
-        if policy == SHIPPED_POLICY:
-            Client(port).call("CONFIG", "RESETSTAT")
-        outcome = application.run(load.requests[warming:], after_batch)
-        curve = Client(port).call("POOL", "CURVE") if policy == SHIPPED_POLICY else []
-        return Run(outcome, sum(resident) / len(resident), [(float(ratio), float(error)) for _, ratio, error in curve])
+        resident: list[float] = []
+        outcome = play(load, application, resident.clear, lambda: resident.append(resident_mb(pid)))
+        return Run(outcome, sum(resident) / len(resident))
 
 
 def at_resident(load: Load, binary: str, policy: str, wanted_mb: float) -> Run:
@@ -145,14 +151,11 @@ def cell(run: Run) -> str:
             f" in {run.resident_mb:.0f}")
 
 
-def compare(options: argparse.Namespace, name: str) -> tuple[list[str], str, list[float]]:
-    """Rows of misses, a row of predictions, and our misses ÷ those of the best peer."""
+def compare(options: argparse.Namespace, name: str) -> tuple[list[str], list[float]]:
+    """Rows of misses, and our misses ÷ those of the best peer."""
     load = load_of(name, options.traces)
-    base_mb = max(sum(size for _, size, _ in set(load.requests)) // MB // 16, 8)
-    half, *ours = (replay(load, options.ours, SHIPPED_POLICY, base_mb * times) for times in (0.5, 1, 2, 4))
-    curve = ours[0].curve
-    predicted = (f"{100 * curve[point][0]:.1f} ± {100 * curve[point][1]:.1f} / {100 * real.outcome.hit_ratio:.1f}"
-                 for point, real in ((1, half), (3, ours[1]), (4, ours[2])))
+    base_mb = base_mb_of(load)
+    ours = [replay(load, options.ours, SHIPPED_POLICY, base_mb * times) for times in (1, 2, 4)]
     peers = () if options.only_ours else ("allkeys-lfu", "allkeys-lru", "memcached")
     rows, ratios = [], []
     for times, run in zip((1, 2, 4), ours):
@@ -163,7 +166,7 @@ def compare(options: argparse.Namespace, name: str) -> tuple[list[str], str, lis
             ratios.append(run.outcome.misses / min(other.outcome.misses for other in rivals))
             cells.append(f"{ratios[-1]:.2f}")
         rows.append(f"| {' | '.join(cells)} |")
-    return rows, " | ".join(["| " + name, str(base_mb), *predicted]) + " |", ratios
+    return rows, ratios
 
 
 def hits_of_rounds(port: int) -> Iterator[float]:
@@ -217,11 +220,9 @@ def main() -> None:
     with ProcessPoolExecutor(3) as pool:
         results = list(pool.map(compare, itertools.repeat(options), options.loads))
     print("| load | maxmemory | Torc | Valkey LFU | Valkey LRU | memcached | Torc ÷ best |\n|---|---|---|---|---|---|---|")
-    print("\n".join(row for rows, _, _ in results for row in rows))
-    if ratios := [ratio for _, _, of_load in results for ratio in of_load]:
+    print("\n".join(row for rows, _ in results for row in rows))
+    if ratios := [ratio for _, of_load in results for ratio in of_load]:
         print(f"\nMean of Torc ÷ best: {sum(ratios) / len(ratios):.2f}")
-    print("\n| load | maxmemory | half | twice | four times |\n|---|---|---|---|---|")
-    print("\n".join(row for _, row, _ in results))
 
 
 if __name__ == "__main__":
