@@ -39,6 +39,13 @@ double CapacityBytes(const WorkloadRoom& room, double scale) {
   return std::max(bytes, 0.0) * room.share;
 }
 
+// If the key's last write was refused, the misses from now on are due to that.
+void BlameRefusal(FollowedKey* key) {
+  if (!key->was_refused) return;
+  key->held_before = key->held;
+  if (key->absence != MissCause::kExpired) key->absence = MissCause::kRefused;
+}
+
 bool IsHeldAnywhere(const FollowedKey& key) {
   return key.held != 0;
 }
@@ -231,6 +238,7 @@ void KeySample::CountMiss(FollowedKey* key, ScaleSet held) {
 
 void KeySample::NoteMiss(FollowedKey* key) {
   DropIfGone(key);
+  BlameRefusal(key);
   CountMiss(key, key->held);
   Use(key);
   key->awaits_fill = true;
@@ -242,7 +250,7 @@ void KeySample::NoteFilledMiss(DbIndex db, uint64_t hash) {
   if (key == nullptr || pools_version_ != keyspace_->pools().version()) return;
   CountMiss(key, key->held_before);
   caches_.UseIn(key, key->held_before);
-  if (key->was_refused) key->held_before = key->held;
+  BlameRefusal(key);
 }
 
 // --- Writes
@@ -323,7 +331,9 @@ void KeySample::NoteRefused(DbIndex db, const KeyRef& ref, size_t value_bytes) {
   key->held_before = key->held;
   key->was_refused = true;
   const size_t bytes = AllocationSize(Entry::kHeaderBytes + ref.text.size() + value_bytes);
+  const MissCause absence = key->absence;
   Fill(key, bytes + KeyspaceUsage::kSlotBytes, DeadlineAfter(last_ttl_));
+  key->absence = absence;  // the miss that led to this write may be yet to come from a copy
 }
 
 // --- Losses

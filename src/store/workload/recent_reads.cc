@@ -118,16 +118,24 @@ CurveTally RecentReads::Tally() {
 
 // --- Windows
 
+// A larger cache takes longer to get warm, so a curve that includes the start understates it. The first
+// windows are therefore short, and grow with the reads so far: the curve covers their last third at most.
 bool RecentReads::EndWindowIfDue(int64_t window_ms, double key_count) {
   constexpr double kReadsPerKey = 10;
   constexpr double kReadsMin = 500'000;
+  constexpr double kEarlyReadsMin = 50'000;
+  constexpr double kEarlyParts = 6;
   CatchUp();
   const UnixMs now = keyspace_->now();
   // The time of day may have been set back.
   const bool is_over = now - present_.began >= window_ms || now < present_.began;
   const auto reads = static_cast<double>(curves_[0].real.hits + curves_[0].real.misses);
-  if (is_over || reads >= std::max(kReadsMin, kReadsPerKey * key_count))
-    curves_[1] = std::exchange(curves_[0], {});
+  double reads_max = std::max(kReadsMin, kReadsPerKey * key_count);
+  if (counts_from_start_) {
+    const auto all_reads = static_cast<double>(seen_.hits + seen_.misses);
+    reads_max = std::min(reads_max, std::max(kEarlyReadsMin, all_reads / kEarlyParts));
+  }
+  if (is_over || reads >= reads_max) curves_[1] = std::exchange(curves_[0], {});
   if (!is_over) return false;
   before_ = std::exchange(present_, {now});
   before_.began = std::min(before_.began, now);
@@ -141,6 +149,7 @@ void RecentReads::RestartCurves() {
 }
 
 void RecentReads::Restart() {
+  counts_from_start_ = false;
   seen_by_pool_.clear();
   RestartCurves();
   present_ = {keyspace_->now()};

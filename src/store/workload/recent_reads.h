@@ -45,7 +45,7 @@ class RecentReads {
   void AddTalliesTo(std::span<CurveTally> by_pool);
 
   // Returns whether a window of time has ended. The curves' window also ends once `key_count` keys were
-  // read many times over: a busy cache is soon past its cold start.
+  // read many times over, and sooner after the start.
   bool EndWindowIfDue(int64_t window_ms, double key_count);
   // For when the memory or the pools have changed.
   void RestartCurves();
@@ -88,6 +88,7 @@ class RecentReads {
   // The counters at the last CatchUp.
   RealReads seen_;
   std::vector<RealReads> seen_by_pool_;
+  bool counts_from_start_ = true;  // the counters have not been reset
 };
 
 }  // namespace torc

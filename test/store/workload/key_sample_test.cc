@@ -165,6 +165,14 @@ TEST_CASE("the curve of S3-FIFO is right within two points where sizes differ") 
   CheckCurveOf(EvictionPolicy::kAllkeysS3Fifo, ValueSizes::kMixed);
 }
 
+TEST_CASE("the curve soon forgets the start, in which a larger cache was not yet warm") {
+  SampledCache cache(EvictionPolicy::kAllkeysS3Fifo, 3'000'000);
+  for (int round = 0; round < 4; ++round) cache.Read(KeysInTurn(40'000));
+  const CurveTally tally = cache.TakeTally();
+  CHECK(PointOf(tally, kPresentScale).hit_ratio < 0.7);
+  CHECK(PointOf(tally, kPresentScale + 1).hit_ratio > 0.98);
+}
+
 TEST_CASE("a key whose write was refused is missed for that cause") {
   SampledCache cache(EvictionPolicy::kNoEviction, 100'000);
   cache.Read(KeysInTurn(10'000));
