@@ -170,7 +170,8 @@ void HttpSession::AnswerKey() {
 
 void HttpSession::RunKeyCommand() {
   client_->Queue(std::exchange(key_command_, {}), [this](std::optional<Reply> reply) {
-    done_(reply ? ReplyForKey(request_, std::move(*reply)) : HttpReply::Text(503, kNobodyAnswers));
+    if (!reply) return done_(HttpReply::Text(503, kNobodyAnswers));
+    done_(ReplyForKey(request_, *std::move(reply)));
   });
   client_->Flush();
 }
