@@ -25,7 +25,8 @@ void PrimaryLink::WriteInfo(InfoWriter& out) const {
   out.Field("master_host", InfoText(host_));
   out.Field("master_port", port_);
   out.Field("master_link_status", follows() ? "up" : "down");
-  out.Field("master_last_io_seconds_ago", follows() ? (now_ns - heard_ns_) / kNsPerS : int64_t{-1});
+  out.Field("master_last_io_seconds_ago",
+            follows() ? (now_ns - heard_ns_) / kNsPerMs / kMsPerS : int64_t{-1});
   const bool copies =
       phase_ == Phase::kAwaitsCopy || phase_ == Phase::kGetsCopy || phase_ == Phase::kLoads;
   out.Field("master_sync_in_progress", copies ? 1 : 0);
@@ -39,10 +40,11 @@ void PrimaryLink::WriteInfo(InfoWriter& out) const {
     out.Field("master_sync_left_bytes",
               total == 0 ? int64_t{-1} : static_cast<int64_t>(total - read));
     out.Decimal("master_sync_perc", 100 * Ratio(read, total));
-    out.Field("master_sync_last_io_seconds_ago", (now_ns - heard_ns_) / kNsPerS);
+    out.Field("master_sync_last_io_seconds_ago", (now_ns - heard_ns_) / kNsPerMs / kMsPerS);
   }
   if (phase_ == Phase::kGetsCopy) out.Field("progress_copy_in", CopyProgress().InfoValue());
-  if (!follows()) out.Field("master_link_down_since_seconds", (now_ns - lost_ns_) / kNsPerS);
+  if (!follows())
+    out.Field("master_link_down_since_seconds", (now_ns - lost_ns_) / kNsPerMs / kMsPerS);
   if (holds_out_) out.Field("master_has_lost_data", 1);
 }
 

@@ -4,7 +4,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cstdio>
 #include <string>
 
 #include "base/memory.h"
@@ -26,11 +25,9 @@ std::string TcpListener(std::string_view name, const std::vector<std::string>& a
 size_t ResidentBytes() {
   static const int statm = open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
   char text[128];
-  const ssize_t length = pread(statm, text, sizeof(text) - 1, 0);
-  text[std::max<ssize_t>(length, 0)] = '\0';
-  size_t total_pages = 0;
-  size_t resident_pages = 0;
-  if (std::sscanf(text, "%zu %zu", &total_pages, &resident_pages) != 2) return 0;
+  const ssize_t length = pread(statm, text, sizeof(text), 0);
+  const auto pages = Split({text, static_cast<size_t>(std::max<ssize_t>(length, 0))}, ' ');
+  const size_t resident_pages = pages.size() < 2 ? 0 : ParseUint64(pages[1]).value_or(0);
   return resident_pages * static_cast<size_t>(sysconf(_SC_PAGESIZE));
 }
 
