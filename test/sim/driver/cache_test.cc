@@ -142,7 +142,7 @@ TEST_CASE_FIXTURE(Quiet, "healing waits for the leases that its node has granted
   }
   REQUIRE(it.world.RunUntil([&] { return !LeaderOf(it.world, group).has_value(); }));
   const_cast<Replica*>(ReplicaAt(it.world, left, group))
-      ->Promise(40'000'000, it.world.machines[left].clock.Mono(it.world.now()));
+      ->Promise(36'000'000, it.world.machines[left].clock.Mono(it.world.now()));
   it.world.RunFor(35'000'000);
   CHECK_FALSE(LeaderOf(it.world, group).has_value());
   it.world.RunFor(15'000'000);
