@@ -1,5 +1,4 @@
 #include "command/dispatch/dispatcher.h"
-#include "command/session/monitoring_client.h"
 
 #include <algorithm>
 #include <string>
@@ -14,6 +13,7 @@
 #include "command/observers/client_line.h"
 #include "command/observers/monitors.h"
 #include "command/observers/tracking.h"
+#include "command/session/monitoring_client.h"
 #include "resp/errors.h"
 
 namespace torc {
@@ -62,6 +62,7 @@ int Dispatcher::Serve(Session& visitor, const Command& command, Argv argv, const
                "who serves others' clients lets such requests wait");
     if (route.kind == Route::Kind::kCurrent) {
       of_keys = services_->cluster_router->FormOf(route.kind, command).services;
+      TORC_CHECK(of_keys != nullptr, "a read under a lease has services of its own");
     } else if (!route.is_local()) {
       Finish(visitor, reply_from, nullptr, ReplyMode::kOn);
       return route.kind == Route::Kind::kRedirect ? route.slot : kNoSlot;
