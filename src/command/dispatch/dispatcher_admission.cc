@@ -146,7 +146,7 @@ const Command* Dispatcher::Resolve(Session& session, Argv argv, const Command* c
     } else if (IsProxyHeader(argv)) {
       reply.Error(
           "ERR unknown command 'PROXY': a PROXY header is taken only from addresses in "
-          "proxy-protocol-from, and only on ports for load balancers");
+          "proxy-protocol-from");
     } else {
       ReplyUnknown(reply, argv);
     }
