@@ -82,8 +82,10 @@ class OnePartition(Shortcuts):
         write()
         away.start()
         self.cluster.wait_up()
-        self.until(lambda: write() or away.figures().get("cluster_partitions_safe") == "1", 120, self.cluster.logs)
+        self.until(lambda: write() or "has left the cluster" in self.leader.log(), 120, self.cluster.logs)
+        self.until(lambda: write() or self.cluster.is_placed(), 120, self.cluster.logs)
         self.leader.kill()
+        self.cluster.wait_ok()
         self.assertEqual(self.link(away.standalone_port).call("MGET", "a0", "a999"), [b"%d" % rounds] * 2)
 
 
