@@ -23,6 +23,8 @@ constexpr KnownDifference kTable[] = {
     {"OBJECT IDLETIME *", "*", "*", "7.",
      "Redis shares the integers 0 to 9999 between keys, and a shared one is as idle as the server "
      "is old"},
+    {"OBJECT FREQ *", ":[0-3]", "-ERR An LFU maxmemory policy is not selected*", "7.",
+     "S3-FIFO, which Redis lacks and some shipped files have, counts up to three uses of a key"},
     {"OBJECT ENCODING *", "\"listpack\"", "\"quicklist\"", "7.0.",
      "7.2 keeps a small list in one listpack (release notes, #11303)"},
     {"OBJECT ENCODING *", "\"listpack\"", "\"hashtable\"", "7.0.",
