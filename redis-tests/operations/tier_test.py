@@ -211,10 +211,12 @@ class Tier(LinkedCase):
         self.nodes[2].kill()
         self.nodes[2].wipe()
         self.nodes[2].start()
-        fill(link, KEYS[:1000], SIZE, version=1)
+        # Too little for a second checkpoint: a node that is killed during one loads all keys from its files.
+        fill(link, KEYS[:300], SIZE, version=1)
         self.cluster.wait_ok()
         self.cluster.wait_placed()
         self.until(lambda: self.key_count(self.nodes[2]) >= len(KEYS))
+        self.until(lambda: "behind a base" in self.nodes[1].log())
         for node in self.nodes:
             node.kill()
         for node in self.nodes[1:]:
@@ -222,8 +224,8 @@ class Tier(LinkedCase):
         self.cluster.wait_ok()
         self.assertIn("are still in the disk tier", self.nodes[1].log())
         link = self.link(self.nodes[2].standalone_port)
-        self.assertEqual(wrong_keys(link, KEYS[:1000], SIZE, version=1), [])
-        self.assertEqual(wrong_keys(link, KEYS[1000:], SIZE), [])
+        self.assertEqual(wrong_keys(link, KEYS[:300], SIZE, version=1), [])
+        self.assertEqual(wrong_keys(link, KEYS[300:], SIZE), [])
         self.assertEqual(link.call("DBSIZE"), len(KEYS))
         self.assertEqual(len(set(link.call("KEYS", "*"))), len(KEYS))
         link.call("RENAME", "key:5000", "renamed")
