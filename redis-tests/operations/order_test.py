@@ -111,6 +111,12 @@ class Threads(Pipelines, LinkedCase):
         self.assertTrue(0 < committed < len(outcomes), outcomes)
         self.assertEqual(self.link(self.ports[0]).call("MGET", *CHAIN), [b"%d" % committed] * len(CHAIN))
 
+    def test_scripts_in_a_transaction_have_all_free_memory(self):
+        fill = "return redis.call('SET', KEYS[1], string.rep('v', 10000))"
+        self.link(self.ports[0]).call("CONFIG", "SET", "maxmemory", "1gb")
+        queue = [("EVAL", fill, 1, f"key:{number}") for number in range(200)]
+        self.assertEqual(self.link(self.ports[0]).transact(*queue), ["OK"] * len(queue))
+
     def test_a_limit_never_refuses_select(self):
         link = self.limited()
         self.until(lambda: isinstance(replies(link, ("GET", "k"))[0], ReplyError))

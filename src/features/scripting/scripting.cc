@@ -42,7 +42,11 @@ bool MemoryIsFull(const CommandContext& context) {
   if (!eviction.limited()) return false;
   if (context.session.transaction == nullptr)
     return eviction.MakeRoom(0) == Eviction::Outcome::kFull;
-  return !eviction.may_evict() && eviction.budget().ExcessBytes() > 0;
+  MemoryBudget& budget = eviction.budget();
+  if (eviction.may_evict() || budget.ExcessBytes() == 0) return false;
+  budget.Renew(0,
+               /*may_evict=*/false);  // of several shards, this one may only have spent its lease
+  return budget.ExcessBytes() > 0;
 }
 
 // Whether the value on the stack's top is an error that a call gave and that was counted then.
