@@ -261,6 +261,23 @@ void DelaySomeSteps(DriverWorld* world) {
   };
 }
 
+// For ten seconds, again and again one node does not hear a leader, for less than a lease. Its copy then
+// lacks that leader's writes, while the partitions of other leaders go on.
+void LapseBriefly(Simulation* it) {
+  constexpr uint32_t kLists = DriverClients::kKeys / 2;
+  Rng& rng = it->world.rng;
+  for (int64_t at_us = 0; at_us < 10'000'000; at_us += 400'000) {
+    it->world.After(at_us, [it, &rng] {
+      const auto list = static_cast<uint32_t>(rng.Below(kLists));
+      const GroupId group(it->clients.PartitionOfKey(kLists + list).value());
+      const size_t leader = LeaderOf(it->world, group).value_or(0);
+      const size_t count = it->cluster.size();
+      it->cluster.Cut(leader, (leader + 1 + rng.Below(count - 1)) % count, 100'000);
+      it->clients.BeginChain(kLists + list, kLists + (list + 2) % kLists);
+    });
+  }
+}
+
 DriverResult Run(uint64_t seed, Workload workload, std::optional<Ambush> only) {
   const bool has_tier = workload == Workload::kTier;
   if (has_tier) workload = WorkloadWithTier(seed);
@@ -294,6 +311,7 @@ DriverResult Run(uint64_t seed, Workload workload, std::optional<Ambush> only) {
   mix.reads_everywhere = reads_copies;
   it.clients.Start(static_cast<uint32_t>(rng.Between(3, 6)), mix);
   if (has_hot_keys) it.clients.StartHotReads();
+  if (reads_copies && seed % 20 == 11) LapseBriefly(&it);
   if (seed % 3 == 0) MoveBetweenThreads(&it);
   if (seed % 11 == 0 && workload == Workload::kTransactions && !has_hot_keys)
     DelaySomeSteps(&it.world);

@@ -199,6 +199,20 @@ void DriverClients::BeginStandalone(uint32_t client) {
   Begin(client, std::move(accesses), rng.Chance(0.5) ? Form::kMulti : Form::kScript);
 }
 
+void DriverClients::BeginChain(uint32_t first, uint32_t second) {
+  const auto begin_after = [this](int64_t us, const std::vector<Access>& accesses, Form form) {
+    world_->After(us, [=, this] {
+      if (!is_stopped_)
+        Begin(static_cast<uint32_t>(leaders_.size()) + one_off_count_++, accesses, form);
+    });
+  };
+  const std::vector<Access> both = {AccessOf(first, false), AccessOf(second, false)};
+  begin_after(1, {AccessOf(first, true)}, Form::kForwarded);
+  begin_after(20'000, both, Form::kScript);
+  begin_after(40'000, {AccessOf(second, true)}, Form::kForwarded);
+  for (int i = 0; i < 4; ++i) begin_after(60'000, both, Form::kGetMany);
+}
+
 void DriverClients::BeginOneOff() {
   BeginStandalone(static_cast<uint32_t>(leaders_.size()) + one_off_count_++);
 }

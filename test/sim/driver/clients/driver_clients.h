@@ -46,6 +46,9 @@ class DriverClients {
   void WriteAt(size_t machine, uint32_t key) { SendOneOff(machine, AccessOf(key, true)); }
   // One transaction of a client that does nothing else.
   void BeginOneOff();
+  // Within 60 ms, and without waiting for replies: a write of the first list, a script that reads both,
+  // a write of the second, and reads of both at any nodes.
+  void BeginChain(uint32_t first, uint32_t second);
   // One pipeline over several lists, likewise. The commands for each must take effect in their order.
   void BeginPipeline();
   bool IsWatched(const Operation& operation) const {
