@@ -24,9 +24,9 @@ class OnePartition(Shortcuts):
         before = self.total("cluster_stats_transactions")
         for number, link in enumerate(self.links, 1):
             self.assertEqual(self.pipeline(link, [
-                ("MSET", "a", number, "b", 2), ("RENAME", "a", "c"), ("MGET", "a", "b", "c"), ("SADD", "s", 1, 2), ("SADD", "t", 2),
-                ("SINTERSTORE", "u", "s", "t"), ("DEL", "b", "c", "u", "missing"), ("EVAL", ADD_JOB, 2, "id", "jobs", "me"),
-                ("HGET", f"job:{number}", "by")]),
+                ("MSET", "a", number, "b", 2), ("RENAME", "a", "c"), ("MGET", "a", "b", "c"), ("SADD", "s", 1, 2),
+                ("SADD", "t", 2), ("SINTERSTORE", "u", "s", "t"), ("DEL", "b", "c", "u", "missing"),
+                ("EVAL", ADD_JOB, 2, "id", "jobs", "me"), ("HGET", f"job:{number}", "by")]),
                 ["OK", "OK", [None, b"2", b"%d" % number], 2, 1, 1, 3, number, b"me"])
             self.assertEqual(link.transact(("DEL", "s"), ("DEL", "t"), ("LLEN", "jobs")), [1, 1, number])
         self.assertEqual(self.total("cluster_stats_transactions"), before)
