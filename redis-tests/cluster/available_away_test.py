@@ -16,7 +16,7 @@ from server_under_test import take_flags
 class NodeAway(AvailableTest):
     """Until it is back, deletions are remembered, and hints kept."""
 
-    lines = (*AvailableTest.lines, "cluster-replace-after 600")
+    lines = (*AvailableTest.lines, "cluster-replace-after 600", "cluster-weight 2")
 
     def test_hints_and_deletions_stay_within_maxmemory(self):
         *up, away = self.cluster.nodes

@@ -182,7 +182,8 @@ class Stalled(AvailableTest):
 
 
 class Full(AvailableTest):
-    lines = (*AvailableTest.lines, "maxmemory-policy volatile-ttl")
+    # Without a weight the copies would move to the node with the largest maxmemory.
+    lines = (*AvailableTest.lines, "maxmemory-policy volatile-ttl", "cluster-weight 2")
 
     def test_writes_that_add_nothing_are_not_refused(self):
         self.configure("maxmemory-policy", "noeviction")

@@ -633,6 +633,8 @@ class Scripts(StandaloneTest):
 
 
 class FullMemory(StandaloneTest):
+    lines = (*StandaloneTest.lines, "cluster-weight 2")  # else a node whose maxmemory is lowered gives up its leads
+
     def test_out_of_memory_at_one_participant_leaves_no_half(self):
         self.fill()
         full = self.cluster.nodes[1]

@@ -26,6 +26,8 @@ CLIENTS = 18
 
 
 class Batches(Shortcuts):
+    lines = (*Shortcuts.lines, "cluster-weight 2")  # else a node whose maxmemory is lowered gives up its leads
+
     def clients(self, nodes=None):
         nodes = nodes or self.nodes
         links = [self.link(nodes[i % len(nodes)].standalone_port) for i in range(CLIENTS)]
@@ -154,7 +156,8 @@ class Overlap(Shortcuts):
         for order, overtakes in ("relaxed", True), ("strict", False):
             self.nodes[0].call("CONFIG", "SET", "pipeline-order", order)
             leaders = leader_ports(self.link(self.nodes[0].port))
-            near = [key for key in KEYS if leaders[slot_of(key)] != self.nodes[1].port][:4]
+            apart = {slot_of(key) // 1024: key for key in KEYS}.values()  # keys of one partition make no transaction
+            near = [key for key in apart if leaders[slot_of(key)] != self.nodes[1].port]
             far = next(key for key in KEYS if leaders[slot_of(key)] == self.nodes[1].port)
             link = self.link(self.nodes[0].standalone_port)
             self.nodes[1].call("CLIENT", "PAUSE", 60_000, "WRITE")
