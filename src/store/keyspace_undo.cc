@@ -35,10 +35,12 @@ UndoLog* KeyspaceUndo::BeforePatch(DbIndex db, PartitionId partition, Entry* ent
 }
 
 void KeyspaceUndo::KeepFlushed(DbIndex db, PartitionId partition, PartitionTable* table) {
-  keyspace_->snapshot_.ShowAll(table);
+  if (table->owed_to != keyspace_ || table->empty()) SnapshotWalk::ShowAll(table);
   if (!table->has_keys()) return;
-  keyspace_->undo_log_->AddTable(
-      db, partition, std::exchange(*table, PartitionTable(keyspace_->options_->hash_seed)));
+  auto image = std::make_shared<PartitionTable>(
+      std::exchange(*table, PartitionTable(keyspace_->options_->hash_seed)));
+  if (image->owed_to != nullptr) keyspace_->snapshot_.AddOwed(image);
+  keyspace_->undo_log_->AddTable(db, partition, std::move(image));
 }
 
 // Keeps a flushed database so that the flush can be undone: each table becomes an image.
@@ -60,6 +62,7 @@ void KeyspaceUndo::UndoOne(UndoImage& image) {
     Keyspace& flushed = keyspace_->twin_ != nullptr && keyspace_->twin_->undo_log_ != nullptr
                             ? *keyspace_->twin_
                             : *keyspace_;
+    SnapshotWalk::ShowAll(image.table.get());  // the walk may have passed its place
     flushed.usage_.CountOut(*image.table);
     PartitionData data;
     data.emplace_back(image.db, std::move(*image.table));
@@ -102,7 +105,9 @@ void KeyspaceUndo::Undo(std::vector<UndoImage> images) {
 void KeyspaceUndo::Forget(std::vector<UndoImage> images) {
   for (UndoImage& image : images) {
     if (image.entry != nullptr) keyspace_->graveyard_.Discard(std::exchange(image.entry, nullptr));
-    if (image.table != nullptr) keyspace_->graveyard_.Bury(std::move(*image.table));
+    if (image.table == nullptr) continue;
+    if (image.table->owed_to != keyspace_) SnapshotWalk::ShowAll(image.table.get());
+    keyspace_->graveyard_.Bury(std::move(*image.table));
   }
 }
 

@@ -112,6 +112,13 @@ bool SnapshotWalk::Advance(size_t entries_max) {
     table->owed_to = nullptr;
     ++walk_.partition;
   }
+  while (!walk_.flushed.empty()) {
+    const std::shared_ptr<PartitionTable> table = walk_.flushed.back().lock();
+    walk_.flushed.pop_back();
+    if (table == nullptr) continue;
+    ShowAll(table.get());
+    return true;
+  }
   walk_ = {};
   keyspace_->NoteWhoIsShownWrites();
   return false;

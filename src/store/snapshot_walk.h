@@ -28,6 +28,7 @@
 // write would pay for up to 500 neighbours, however large, and all code that splits or merges
 // segments, or lends a slot to a neighbour, would have to handle versions.
 
+#include <memory>
 #include <utility>
 #include <vector>
 
@@ -62,6 +63,9 @@ class SnapshotWalk {
   void AddOwed(DbIndex db, Database* database) {
     walk_.databases.insert(walk_.databases.begin(), {db, database});
   }
+  // An owed table that is flushed, but may be put back. If it is still there at the end of the walk,
+  // it is visited then.
+  void AddOwed(std::weak_ptr<PartitionTable> table) { walk_.flushed.push_back(std::move(table)); }
 
  private:
   struct Walk {
@@ -70,6 +74,7 @@ class SnapshotWalk {
     std::vector<std::pair<DbIndex, Database*>> databases;  // remaining; the last is the current
     size_t partition = 0;                                  // within the current database
     uint64_t hash = 0;  // all entries of that table with lower hashes have been visited
+    std::vector<std::weak_ptr<PartitionTable>> flushed{};
   };
 
   PartitionTable* OwedTable() const;

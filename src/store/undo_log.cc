@@ -31,11 +31,11 @@ void UndoLog::AddAbsent(DbIndex db, PartitionId partition, std::string_view key,
   images_.push_back({.db = db, .partition = partition, .key = std::string(key)});
 }
 
-void UndoLog::AddTable(DbIndex db, PartitionId partition, PartitionTable table) {
+void UndoLog::AddTable(DbIndex db, PartitionId partition, std::shared_ptr<PartitionTable> table) {
   images_.push_back({.kind = UndoImage::Kind::kTable,
                      .db = db,
                      .partition = partition,
-                     .table = std::make_unique<PartitionTable>(std::move(table))});
+                     .table = std::move(table)});
 }
 
 UndoPatch* UndoLog::AddPatch(UndoImage::Kind kind, DbIndex db, PartitionId partition,

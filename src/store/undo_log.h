@@ -52,7 +52,7 @@ struct UndoImage {
   Entry* entry = nullptr;                   // kEntry: owned; KeyspaceUndo::Forget frees it
   const Entry* original = nullptr;          // kEntry: the address of the copied entry
   std::string key{};                        // kAbsent, kExpiry, kBytes, kRow
-  std::unique_ptr<PartitionTable> table{};  // kTable: the table that a flush removed
+  std::shared_ptr<PartitionTable> table{};  // its only owner; a snapshot may watch it
   std::unique_ptr<UndoPatch> patch{};       // kExpiry, kBytes, kRow
 
   bool is_of_table() const { return kind == Kind::kTable || kind == Kind::kSwap; }
@@ -65,7 +65,7 @@ class UndoLog {
   void AddEntry(DbIndex db, PartitionId partition, const Entry* entry, Entry* copy);
   // Records that `key` was absent before `entry` was created.
   void AddAbsent(DbIndex db, PartitionId partition, std::string_view key, const Entry* entry);
-  void AddTable(DbIndex db, PartitionId partition, PartitionTable table);
+  void AddTable(DbIndex db, PartitionId partition, std::shared_ptr<PartitionTable> table);
   void AddSwap(DbIndex db, DbIndex other_db, PartitionId partition) {
     images_.push_back(
         {.kind = UndoImage::Kind::kSwap, .db = db, .partition = partition, .other_db = other_db});

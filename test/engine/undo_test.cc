@@ -197,6 +197,39 @@ uint64_t DigestAsBefore(Keyspace* keyspace, const std::vector<UndoImage>& images
   return shown.digest;
 }
 
+TEST_CASE("a flush that may be undone does not wait for a snapshot, which still has its keys") {
+  enum class Fate : uint8_t { kCommitted, kUndone, kOpen };
+  for (const Fate fate : {Fate::kCommitted, Fate::kUndone, Fate::kOpen}) {
+    for (const size_t steps : {size_t{0}, size_t{3}}) {
+      CAPTURE(static_cast<int>(fate));
+      CAPTURE(steps);
+      FakeClock clock;
+      TestShard test({.partition_count = 4}, &clock);
+      Client client(&test.shard());
+      Keyspace& keyspace = test.shard().keyspace();
+      for (int i = 0; i < 5000; ++i) client.Run({"SET", std::to_string(i), "v"});
+      const uint64_t saved = keyspace.Digest();
+      UndoLog undo;
+      keyspace.undo().SetUndo(&undo);
+      DigestOfShown shown(&keyspace);
+      keyspace.snapshot().Begin(&shown);
+      for (size_t i = 0; i < steps; ++i) keyspace.snapshot().Advance(1);
+      const size_t shown_before = shown.count;
+      client.Run({"FLUSHALL"});
+      CHECK(shown.count == shown_before);
+      client.Run({"SET", "1", "later"});
+      if (fate == Fate::kCommitted) keyspace.undo().Forget(undo.TakeAll());
+      if (fate == Fate::kUndone) keyspace.undo().Undo(undo.TakeAll());
+      while (keyspace.snapshot().Advance(100)) keyspace.graveyard().Reclaim(1000);
+      CHECK(shown.count == 5000);
+      CHECK(shown.digest == saved);
+      keyspace.undo().Undo(undo.TakeAll());
+      CHECK((keyspace.Digest() == saved) == (fate != Fate::kCommitted));
+      keyspace.undo().SetUndo(nullptr);
+    }
+  }
+}
+
 TEST_CASE("writes in place are taken back exactly, unit by unit, also under a snapshot") {
   for (uint64_t seed = 1; seed <= 4; ++seed) {
     CAPTURE(seed);
