@@ -1,6 +1,7 @@
 #include "engine/defrag.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace torc {
 namespace {
@@ -8,6 +9,8 @@ namespace {
 constexpr int64_t kNsPerSecond = 1'000'000'000;
 // A slice: what others may have to wait for.
 constexpr int64_t kSliceNs = 200'000;
+// Of the time, while the process is about to outgrow its container.
+constexpr int64_t kUrgentPercent = 75;
 
 }  // namespace
 
@@ -38,7 +41,13 @@ int64_t Defrag::WantedPercent() const {
   if (stats.active_bytes <= stats.allocated_bytes || stats.allocated_bytes == 0) return 0;
   const auto waste = static_cast<int64_t>(stats.active_bytes - stats.allocated_bytes);
   const int64_t percent = waste * 100 / static_cast<int64_t>(stats.allocated_bytes);
-  if (percent < options_->threshold_lower || waste < options_->ignore_bytes) return 0;
+  if (percent < options_->threshold_lower) return 0;
+  constexpr size_t kHarmlessBytes = size_t{8} << 20;
+  const size_t limit = budget_->limit_bytes();
+  if (limit != 0 && stats.active_bytes > limit + limit / 10 + kHarmlessBytes &&
+      std::cmp_greater(waste, kHarmlessBytes))
+    return std::max(kUrgentPercent, options_->cycle_max);
+  if (waste < options_->ignore_bytes) return 0;
   const int64_t span = std::max<int64_t>(options_->threshold_upper - options_->threshold_lower, 1);
   const int64_t cycle_max = std::max(options_->cycle_max, options_->cycle_min);
   const int64_t above = std::min(percent - options_->threshold_lower, span);
@@ -57,7 +66,7 @@ void Defrag::EveryTick() {
     last_look_ns_ = now_ns;
     running_percent_ = WantedPercent();
   }
-  KeyspaceStats& stats = keyspace_->stats();
+  KeyspaceStats& stats = own_->stats();
   if (was_running) {
     stats.defrag_ns += passed_ns;
     stats.defrag_current_ns += passed_ns;
@@ -85,14 +94,14 @@ bool Defrag::StepSlice() {
 
 void Defrag::FinishWalk() {
   constexpr uint64_t kWorthAnotherPart = 200;  // of all blocks
-  constexpr int64_t kRestNs = 10 * kNsPerSecond;
+  const int64_t rest_ns = (running_percent_ >= kUrgentPercent ? 1 : 10) * kNsPerSecond;
   const uint64_t moved = mover_.moved_blocks() - walk_moved_;
   const uint64_t all = moved + mover_.kept_blocks() - walk_kept_;
   walk_moved_ = mover_.moved_blocks();
   walk_kept_ = mover_.kept_blocks();
   allowance_ns_ = 0;
   last_look_ns_ = 0;  // whether another walk is wanted is found out at the next tick
-  if (moved <= all / kWorthAnotherPart) rests_until_ns_ = clock_->MonoNs() + kRestNs;
+  if (moved <= all / kWorthAnotherPart) rests_until_ns_ = clock_->MonoNs() + rest_ns;
 }
 
 bool Defrag::WalkOn() {
@@ -106,7 +115,10 @@ bool Defrag::WalkOn() {
   }
   const bool more = keyspace_->partitions().WalkSome(
       &place_, kEntriesAtATime, [this](DbIndex db, Entry* entry) { return Visit(db, entry); });
-  return more || !large_values_.empty();
+  if (more || !large_values_.empty()) return true;
+  Keyspace* const twin = own_->partitions().twin();
+  keyspace_ = keyspace_ == own_ && twin != nullptr ? twin : own_;
+  return keyspace_ != own_;
 }
 
 Entry* Defrag::Visit(DbIndex db, Entry* entry) {
@@ -143,7 +155,7 @@ void Defrag::RelocateSome(LargeValue* value, bool* more) {
 }
 
 void Defrag::Note(uint64_t moved_before) {
-  KeyspaceStats& stats = keyspace_->stats();
+  KeyspaceStats& stats = own_->stats();
   stats.defrag_hits = mover_.moved_blocks();
   stats.defrag_misses = mover_.kept_blocks();
   ++(mover_.moved_blocks() > moved_before ? stats.defrag_key_hits : stats.defrag_key_misses);

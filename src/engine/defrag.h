@@ -6,7 +6,8 @@
 // allocator's active pages exceed what is allocated by more than active-defrag-threshold-lower
 // percent (and active-defrag-ignore-bytes), all entries are walked over, and what lies in sparsely
 // used slabs moves to fuller ones. It takes active-defrag-cycle-min to -cycle-max percent of the
-// thread's time, more the more there is to win, in slices between commands.
+// thread's time, more the more there is to win, in slices between commands. Where the waste
+// takes the process well beyond maxmemory, it works harder than that, however few the bytes are.
 //
 // Values of more than active-defrag-max-scan-fields items are remembered by their key and done
 // afterwards, some items a slice. What it does is told in KeyspaceStats.
@@ -19,6 +20,7 @@
 #include "base/ids.h"
 #include "base/memory.h"
 #include "store/keyspace.h"
+#include "store/memory_budget.h"
 #include "torc/env.h"
 
 namespace torc {
@@ -38,8 +40,8 @@ void DeclareDefragOptions(ConfigRegistry& config, DefragOptions* options);
 class Defrag {
  public:
   // All must outlive it.
-  Defrag(const DefragOptions* options, Keyspace* keyspace, Clock* clock)
-      : options_(options), keyspace_(keyspace), clock_(clock) {}
+  Defrag(const DefragOptions* options, const MemoryBudget* budget, Keyspace* keyspace, Clock* clock)
+      : options_(options), budget_(budget), own_(keyspace), keyspace_(keyspace), clock_(clock) {}
 
   // A slice, once per turn; true if there is more to do at once.
   bool Step() {
@@ -49,6 +51,7 @@ class Defrag {
   }
   // `hz` times a second.
   void EveryTick();
+  bool is_running() const { return running_percent_ > 0; }
 
  private:
   // A value that is done in several slices.
@@ -68,7 +71,9 @@ class Defrag {
   void Note(uint64_t moved_before);
 
   const DefragOptions* options_;
-  Keyspace* keyspace_;
+  const MemoryBudget* budget_;
+  Keyspace* own_;
+  Keyspace* keyspace_;  // the one being walked: own_, then its twin
   Clock* clock_;
   BlockMover mover_;
   KeyspacePartitions::WalkPlace place_;

@@ -46,7 +46,7 @@ Shard::Shard(EngineOptions* options, const CommandRegistry* commands, const Type
       clock_(clock),
       keyspace_(&options->keyspace, types, &feed_),
       eviction_(&options->eviction, &keyspace_, &budget_, clock),
-      defrag_(&options->defrag, &keyspace_, clock),
+      defrag_(&options->defrag, &budget_, &keyspace_, clock),
       slowlog_(&options->slowlog),
       large_requests_(&options->large_requests),
       large_replies_(&options->large_replies),
@@ -247,7 +247,7 @@ bool Shard::TickWorkload() {
   workload.Tick(
       {.policy = options_->eviction.policy,
        .limit_bytes = budget_.limit_bytes(),
-       .overhead_bytes = used_bytes - std::min(used_bytes, held_bytes + budget_.uncounted_bytes()),
+       .overhead_bytes = used_bytes - std::min(used_bytes, held_bytes),
        .share = served_bytes == 0 ? Ratio(1, shards.size()) : Ratio(served_bytes, held_bytes),
        .shard_count = shards.size()},
       options_->workload_window_s * 1000);
@@ -256,7 +256,7 @@ bool Shard::TickWorkload() {
 
 int64_t Shard::MsUntilTick() const {
   constexpr int64_t kRestMs = 1000;
-  const bool works = keyspace_.graveyard().has_garbage() || options_->defrag.enabled ||
+  const bool works = keyspace_.graveyard().has_garbage() || defrag_.is_running() ||
                      services_.process->pause.mode != PauseMode::kNone ||
                      budget_.ExcessBytes() > 0 || services_.process->indexes->needs_tick() ||
                      !keyspace_.pools().is_counted() || keyspace_.pools().is_pressed();

@@ -58,6 +58,7 @@ Status FollowLogOptions(const cluster::ClusterOptions& options, AofOptions* log)
 Server::Server() : types_(AllTypes()) {
   RegisterAllCommands(commands_);
   engine_options_.machine_memory_bytes = MachineMemoryBytes();
+  engine_options_.defrag.enabled = AllocatorTellsUse();
   engine_options_.memory_max = UsualMemoryLimit(engine_options_.machine_memory_bytes);
   DeclareEngineOptions(config_, &engine_options_);
   DeclareSnapshotSettings(config_, &snapshot_settings_);

@@ -99,5 +99,22 @@ TEST_CASE("activedefrag moves what is left of many deleted keys together") {
   CHECK(bench.InfoField("current_active_defrag_time") == "0");
 }
 
+TEST_CASE("waste that takes the process beyond maxmemory is urgent, however few bytes it is") {
+  if (!AllocatorTellsUse()) return;
+  Bench bench;
+  constexpr int kKeys = 60000;
+  for (int i = 0; i < kKeys; ++i) bench.RunArgs({"SET", std::to_string(i), std::string(500, 'x')});
+  for (int i = 0; i < kKeys; ++i) {
+    if (i % 10 != 0) bench.RunArgs({"DEL", std::to_string(i)});
+  }
+  bench.Run("CONFIG SET activedefrag yes");
+  bench.PassSecond();
+  CHECK(bench.InfoField("active_defrag_hits") == "0");
+  const size_t waste = WasteBytes();
+  bench.Run("CONFIG SET maxmemory " + std::to_string(AllocatedBytes() + (size_t{1} << 20)));
+  for (int i = 0; i < 5; ++i) bench.PassSecond();
+  CHECK(WasteBytes() + (size_t{5} << 20) < waste);
+}
+
 }  // namespace
 }  // namespace torc
