@@ -42,5 +42,7 @@ inline constexpr ClusterFeature kFeatureKeyHolds{ClusterVersion::k5};
 inline constexpr ClusterFeature kFeatureNodePasses{ClusterVersion::k5};
 // A forwarded command may have keys of several slots, if they are in one partition.
 inline constexpr ClusterFeature kFeaturePartitionCalls{ClusterVersion::k5};
+// Blocked commands do not poll.
+inline constexpr ClusterFeature kFeatureWaitRenewals{ClusterVersion::k5};
 
 }  // namespace torc

@@ -4,6 +4,7 @@
 #include <span>
 #include <utility>
 
+#include "base/cluster_version.h"
 #include "base/text.h"
 #include "command/acl/access.h"
 #include "command/acl/audit_log.h"
@@ -76,6 +77,8 @@ CoordinatedCommand::CoordinatedCommand(const CoordinatorParts* parts, uint64_t n
     request_.awaited.insert(request_.awaited.end(),
                             {std::string(key), blocking->takes ? "1" : "0"});
   }
+  takes_ = blocking->takes;
+  request_.only_probes = takes_ && parts->blocked->HasAlike(request_.awaited);
   if (blocking->timeout_us != 0) wait_until_ = began_at_ + blocking->timeout_us;
 }
 
@@ -106,7 +109,11 @@ void CoordinatedCommand::Abandon() {
 void CoordinatedCommand::EndWait() {
   ShardState& state = parts_->link->state();
   if (has_metadata_lock_) state.metadata_hold.Unpin();
-  if (request_.has_waited) --state.shared().blocked_standalone_clients;
+  LeaveAdmission();
+  if (request_.has_waited) {
+    --state.shared().blocked_standalone_clients;
+    parts_->blocked->Remove(number_, request_.awaited);
+  }
   std::set<PartitionId> partitions;
   for (size_t i = 0; i < request_.awaited.size(); i += 2) {
     partitions.insert(state.keyspace().Ref(request_.awaited[i]).partition);
@@ -121,6 +128,9 @@ void CoordinatedCommand::EndWait() {
 void CoordinatedCommand::Receive(CallMessage&& message) {
   if (message.kind == CallMessage::Kind::kWake) {
     is_woken_ = true;
+    // While an attempt is under way, its kind stays.
+    if (attempt_ == nullptr && message.verdict == CallMessage::Verdict::kOk)
+      request_.only_probes = false;
   } else if (message.kind == CallMessage::Kind::kReadAnswer) {
     if (read_.has_value()) read_->Receive(std::move(message));
   } else if (attempt_ != nullptr && attempt_->id() == message.id) {
@@ -158,19 +168,49 @@ bool CoordinatedCommand::TakeMetadataLock(MonoUs now) {
   return has_metadata_lock_;
 }
 
+bool CoordinatedCommand::IsAdmitted(Admission* admission, MonoUs now) {
+  if (admission != admission_) {
+    LeaveAdmission();
+    admission_ = admission;
+    queued_at_ = now;
+  }
+  if (!queued_at_.has_value()) return true;
+  if (!admission->Admits(number_, now)) {
+    due_ = std::min(now < postponed_until_ ? postponed_until_ : MonoUs(INT64_MAX),
+                    request_.has_waited ? wait_until_ : MonoUs(INT64_MAX));
+    return false;
+  }
+  // Its patience is for the other nodes, not for the queue.
+  began_at_ = began_at_ + (now - *std::exchange(queued_at_, std::nullopt));
+  return true;
+}
+
+// What an operator sends to all nodes does not queue behind a crowd.
+bool CoordinatedCommand::MayBeginAttempt(MonoUs now) {
+  if (!request_.items.empty() && request_.items[0].row.way == Way::kNodes) return true;
+  Admissions& all = *parts_->admissions;
+  return IsAdmitted(is_large_read_ ? &all.large_reads : &all.attempts, now);
+}
+
+void CoordinatedCommand::LeaveAdmission() {
+  if (admission_ != nullptr) std::exchange(admission_, nullptr)->Leave(number_);
+  queued_at_.reset();
+}
+
 void CoordinatedCommand::BeginAttempt() {
   const TxnRequest::Item* const alone = request_.is_queue ? nullptr : request_.items.data();
   const bool only_looks =
       alone != nullptr && ((alone->row.way == Way::kDatabase && !alone->command->Has(kWrite)) ||
                            alone->command->Is(Fanout::kWatch));
   is_woken_ = false;
+  if (std::exchange(is_waiting_, false)) began_at_ = parts_->link->now();
   Postpone();
   attempt_ = std::make_unique<Attempt>(
       Attempt::Parts{.link = parts_->link,
                      .id = AttemptIdOf({parts_->origin, number_}, attempt_count_++),
                      .known = &known_,
-                     .locks_first = has_conflicted_,
-                     .holds_locks = !only_looks,
+                     .locks_first = has_conflicted_ && !request_.only_probes,
+                     .holds_locks = !only_looks && !request_.only_probes,
                      .copies = copies_,
                      .silence_us = silence_us_});
   BeginIn(attempt_.get());
@@ -189,6 +229,7 @@ void CoordinatedCommand::EndAttempt() {
   if (attempt_ != nullptr) attempt_->Abort();
   program_.reset();
   attempt_.reset();
+  LeaveAdmission();
 }
 
 // Nobody but the client can find out whether it has committed, and silence says just that.
@@ -226,8 +267,12 @@ CoordinatedCommand::Next CoordinatedCommand::Advance() {
     } else if (request_.has_waited && is_wait_over(now)) {
       const bool has_error = unblocked_.has_value() && !unblocked_->empty();
       reply_ = has_error ? EncodedError(*unblocked_) : NilArrayFor(*client_);
-    } else if (now >= due_ || is_woken_) {
-      if (!TakeMetadataLock(now) || JoinsQueue()) continue;
+    } else if (now >= due_ || is_woken_ || queued_at_.has_value()) {
+      if (!TakeMetadataLock(now) || JoinsQueue()) {
+        LeaveAdmission();
+        continue;
+      }
+      if (!MayBeginAttempt(now)) return Next::kWait;
       BeginAttempt();
       due_ = now + kTxnLookUs;
     } else {
@@ -238,7 +283,11 @@ CoordinatedCommand::Next CoordinatedCommand::Advance() {
 
 std::optional<CoordinatedCommand::Next> CoordinatedCommand::AdvanceRead(MonoUs now) {
   using enum OneRoundRead::Progress;
+  Admissions& all = *parts_->admissions;
+  if (!IsAdmitted(is_large_read_ ? &all.large_reads : &all.reads, now)) return Next::kWait;
   const OneRoundRead::Progress progress = HasLostRights() ? kFailed : read_->Advance(now);
+  is_large_read_ |= progress == kIsLarge;
+  if (progress == kIsLarge) return std::nullopt;
   due_ = progress == kWaits ? read_->due() : now;
   if (progress == kWaits) return Next::kWait;
   if (progress == kDone && request_.is_queue) return Conclude();
@@ -335,11 +384,15 @@ std::optional<CoordinatedCommand::Next> CoordinatedCommand::Committed(MonoUs now
     EndAttempt();
     return std::nullopt;
   }
-  if (client_ == nullptr || request_.awaited.empty() || !IsNull(*program_->ReplyOf(0))) {
-    return Conclude();
-  }
+  const bool waits =
+      client_ != nullptr && !request_.awaited.empty() && IsNull(*program_->ReplyOf(0));
+  if (!waits && !request_.only_probes) return Conclude();
   EndAttempt();
-  BeginWait(now);
+  request_.only_probes = false;
+  due_ = now;
+  if (!waits) return std::nullopt;
+  const bool is_renewed = parts_->link->state().map().Has(kFeatureWaitRenewals);
+  BeginWait(is_renewed ? wait_until_ : now + kWaitRenewUs);
   return std::nullopt;
 }
 
@@ -361,13 +414,16 @@ void CoordinatedCommand::FollowDeletion() {
   began_at_ = due_ = parts_->link->now();
 }
 
-void CoordinatedCommand::BeginWait(MonoUs now) {
-  if (!std::exchange(request_.has_waited, true))
+void CoordinatedCommand::BeginWait(MonoUs due) {
+  if (!std::exchange(request_.has_waited, true)) {
     ++parts_->link->state().shared().blocked_standalone_clients;
+    parts_->blocked->Add(number_, request_.awaited);
+  }
   client_->cluster->is_blocked = true;
   EndPostponing();
-  due_ = std::min(now + kWaitPollUs, wait_until_);
-  began_at_ = due_;
+  due_ = std::min(due, wait_until_);
+  is_waiting_ = true;
+  request_.only_probes = takes_ && !is_woken_;
   has_conflicted_ = false;
   silence_us_ = kParticipantSilenceUs;
 }
@@ -396,7 +452,7 @@ std::optional<CoordinatedCommand::Next> CoordinatedCommand::Failed(MonoUs now) {
 void CoordinatedCommand::GiveUp(std::string_view error, bool is_final) {
   EndAttempt();
   if (client_ == nullptr) return;
-  if (request_.has_waited && !is_final) return BeginWait(parts_->link->now());
+  if (request_.has_waited && !is_final) return BeginWait(parts_->link->now() + kWaitRenewUs);
   const bool is_of_queue = request_.is_queue && is_final;
   if (is_of_queue && StartsWith(error, "ERR ")) error.remove_prefix(4);
   reply_ = EncodedError((is_of_queue ? "EXECABORT Transaction discarded because of: " : "") +

@@ -12,6 +12,8 @@
 #include <string>
 
 #include "features/keys/match_deletion.h"
+#include "node/coordinator/admission.h"
+#include "node/coordinator/blocked_commands.h"
 #include "node/coordinator/conclusion.h"
 #include "node/coordinator/txn_program.h"
 #include "node/coordinator/write_queues.h"
@@ -30,6 +32,8 @@ struct CoordinatorParts {
   WriteQueues* queues = nullptr;
   std::set<uint64_t>* ready = nullptr;  // the numbers of the commands that are to advance
   LocalReads* reads = nullptr;
+  Admissions* admissions = nullptr;
+  BlockedCommands* blocked = nullptr;
 };
 
 class CoordinatedCommand final : private QueuedWrite {
@@ -58,6 +62,10 @@ class CoordinatedCommand final : private QueuedWrite {
   // False if the attempt cannot begin yet, or never.
   bool TakeMetadataLock(MonoUs now);
   void BeginQueueRead();
+  // Whether it may begin, or go on with, what needs a place there. If not, it is advanced when it has one.
+  bool IsAdmitted(Admission* admission, MonoUs now);
+  bool MayBeginAttempt(MonoUs now);
+  void LeaveAdmission();
   void Postpone();
   void BeginAttempt();
   void EndAttempt();
@@ -73,7 +81,8 @@ class CoordinatedCommand final : private QueuedWrite {
   std::optional<Next> Failed(MonoUs now);
   // Without effect. A blocking command that has waited goes on waiting unless `is_final`.
   void GiveUp(std::string_view error, bool is_final);
-  void BeginWait(MonoUs now);
+  // `due`: it tries again then, even if nobody wakes it.
+  void BeginWait(MonoUs due);
   // Makes the deletion's next call the request, or at its end the DELMATCH itself.
   void FollowDeletion();
   // Messages and invalidations follow the reply, as on a single server, unless that takes long.
@@ -110,6 +119,9 @@ class CoordinatedCommand final : private QueuedWrite {
   std::optional<int64_t> removed_;    // Stage::removed
   std::unique_ptr<Attempt> attempt_;  // null: the next begins at `due_`
   std::unique_ptr<TxnProgram> program_;
+  Admission* admission_ = nullptr;   // where it has a place, or queues for one
+  std::optional<MonoUs> queued_at_;  // it queues there
+  bool is_large_read_ = false;
   bool needs_metadata_lock_ = false;
   bool has_metadata_lock_ = false;
   bool has_conflicted_ = false;
@@ -127,6 +139,8 @@ class CoordinatedCommand final : private QueuedWrite {
   uint64_t invalidation_count_ = 0;
   // Of a blocking command.
   MonoUs wait_until_{INT64_MAX};
+  bool takes_ = false;       // BlockingCall::takes
+  bool is_waiting_ = false;  // from the end of an attempt that has found nothing until the next
   bool is_woken_ = false;
   std::optional<std::string> unblocked_;
   // Of a DELMATCH, until it is over.

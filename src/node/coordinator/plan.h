@@ -182,6 +182,9 @@ void PlanCheckWatches(Stage& stage);
 void PlanAwait(Stage& stage);
 // pop_plans.cc
 void PlanPop(Stage& stage);
+// In place of a blocking command that takes what it finds: its reply if all its keys are missing. Else
+// a reply that is not null.
+void PlanProbe(Stage& stage);
 void PlanListMove(Stage& stage);
 void PlanStreamRead(Stage& stage);
 // Replaces each "$" in the args of an XREAD by the id of its stream's last entry.

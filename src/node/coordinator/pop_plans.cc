@@ -58,6 +58,18 @@ void PlanPop(Stage& stage) {
   stage.EndWithCommand(std::move(args));
 }
 
+void PlanProbe(Stage& stage) {
+  if (stage.number() == 0) {
+    if (RefusesPop(stage)) return;
+    const std::optional<BlockingCall> blocking = BlockingCallOf(stage.command(), stage.argv());
+    for (const std::string_view key : blocking->keys) stage.Ask({"TYPE", std::string(key)});
+    return;
+  }
+  const auto is_missing = [](const std::string& answer) { return TextOf(answer) == "none"; };
+  if (!std::ranges::all_of(stage.answers(), is_missing)) return stage.ReplyInteger(1);
+  stage.Reply(std::move(stage.StateAs<Pop>().empty_reply));
+}
+
 // LMOVE, RPOPLPUSH and their blocking forms.
 void PlanListMove(Stage& stage) {
   Call& call = stage.call();

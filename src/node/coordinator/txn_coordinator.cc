@@ -43,8 +43,9 @@ TxnCoordinator::TxnCoordinator(CallLink* link, Scratch* scratch, LocalReads* rea
       table_(*state_->parts.commands),
       rng_(OriginOf(state_->parts)),
       queues_(link, OriginOf(state_->parts), &last_number_),
-      parts_{link,     scratch, &table_, &scripts_, &rng_, OriginOf(state_->parts),
-             &queues_, &ready_, reads} {
+      blocked_(link, OriginOf(state_->parts)),
+      parts_{link,     scratch, &table_, &scripts_,    &rng_,    OriginOf(state_->parts),
+             &queues_, &ready_, reads,   &admissions_, &blocked_} {
   using enum CallMessage::Kind;
   link->Serve({kAnswer, kNodeAnswer, kWaiting, kWake, kReadAnswer}, {},
               [this](CallMessage&& message) { Receive(std::move(message)); });
@@ -324,7 +325,8 @@ void TxnCoordinator::Receive(CallMessage&& message) {
 }
 
 MonoUs TxnCoordinator::due() const {
-  const MonoUs due = std::min(watches_at_, queues_.due());
+  const MonoUs due = std::min({watches_at_, queues_.due(), blocked_.due(), admissions_.reads.due(),
+                               admissions_.large_reads.due(), admissions_.attempts.due()});
   return due_.empty() ? due : std::min(due, due_.begin()->first);
 }
 
@@ -338,7 +340,13 @@ void TxnCoordinator::Advance() {
   do {
     while (!ready_.empty()) Advance(ready_.extract(ready_.begin()).value());
     queues_.Advance();
+    for (Admission* admission :
+         {&admissions_.reads, &admissions_.large_reads, &admissions_.attempts}) {
+      admission->set_distance_us(state_->map().distance_us);
+      admission->AdmitQueued(now, &ready_);
+    }
   } while (!ready_.empty());
+  blocked_.Renew(now);
   if (now >= watches_at_) LookAtWatches(now);
 }
 

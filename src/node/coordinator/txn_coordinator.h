@@ -42,6 +42,9 @@ class TxnCoordinator {
   void Forget(uint64_t number);
   void Unblock(const Session& client, std::string_view error);
 
+  // While clients leave too many replies unread, no large one is fetched from other nodes.
+  void HoldLargeReads(bool holds) { admissions_.large_reads.set_closed(holds); }
+
   // Advances the commands that have news or are due, as far as the shards at hand allow.
   void Advance();
   bool is_idle() const { return commands_.empty() && watches_.empty(); }
@@ -80,6 +83,8 @@ class TxnCoordinator {
   Rng rng_;
   uint64_t last_number_ = 0;
   WriteQueues queues_;
+  Admissions admissions_;
+  BlockedCommands blocked_;
   std::map<uint64_t, Entry> commands_;
   std::set<std::pair<MonoUs, uint64_t>> due_;
   std::set<uint64_t> ready_;

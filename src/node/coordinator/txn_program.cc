@@ -49,18 +49,20 @@ void TxnProgram::AddCalls() {
     if (!is_called) continue;
     const std::string_view refusal =
         item.row.way == Way::kKeys ? calls_.RefusalOfNext(command) : std::string_view();
-    Call& call = calls_.Add({.plan = item.row.plan,
-                             .command = &command,
-                             .args = item.args,
-                             .db = item.db,
-                             .protocol = static_cast<uint8_t>(parts_.stage.client->protocol),
-                             .no_touch = parts_.stage.client->no_touch,
-                             .checks_memory = command.Has(kDenyOom),
-                             .locks_exclusively = command.Has(kWrite) || command.Has(kMayReplicate),
-                             .is_inside = request.is_queue,
-                             .has_waited = request.has_waited,
-                             .is_unseen = request.is_unseen,
-                             .interest = request.interest});
+    Call& call =
+        calls_.Add({.plan = request.only_probes ? PlanProbe : item.row.plan,
+                    .command = &command,
+                    .args = item.args,
+                    .db = item.db,
+                    .protocol = static_cast<uint8_t>(parts_.stage.client->protocol),
+                    .no_touch = parts_.stage.client->no_touch,
+                    .checks_memory = command.Has(kDenyOom),
+                    .locks_exclusively =
+                        !request.only_probes && (command.Has(kWrite) || command.Has(kMayReplicate)),
+                    .is_inside = request.is_queue,
+                    .has_waited = request.has_waited,
+                    .is_unseen = request.is_unseen,
+                    .interest = request.interest});
     if (!refusal.empty()) call.reply = EncodedError(refusal);
   }
 }

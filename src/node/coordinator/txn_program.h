@@ -37,6 +37,8 @@ struct TxnRequest {
   uint64_t interest = 0;                   // of WATCH, or of a blocking command
   Words awaited;                           // the args of PlanAwait
   bool has_waited = false;
+  // The attempt keeps no lock, and only finds out whether the command has to wait (PlanProbe).
+  bool only_probes = false;
   bool drops_indexes = false;  // its calls do so at the commit, and it has the lock for that
 };
 

@@ -19,7 +19,7 @@ ShardCalls::ShardCalls(ShardState* state, std::function<uint64_t()> end_run, Cop
 void ShardCalls::Lead(PartitionId partition) {
   participant_.Lead(partition);
   receipts_.Lead(partition);
-  if (participant_.has_interests()) look_at_ = std::min(look_at_, link_.now() + kWaitPollUs);
+  if (participant_.has_interests()) look_at_ = std::min(look_at_, link_.now() + kWaitRenewUs);
 }
 
 void ShardCalls::HandOver(PartitionId partition) {
@@ -73,7 +73,7 @@ void ShardCalls::WorkOn() {
   coordinator_.Advance();
   state_->metadata_hold.Look(now);
   if (!participant_.is_idle()) look_at_ = std::min(look_at_, now + kTxnLookUs);
-  if (participant_.has_interests()) look_at_ = std::min(look_at_, now + kWaitPollUs);
+  if (participant_.has_interests()) look_at_ = std::min(look_at_, now + kWaitRenewUs);
   listeners_.EndTurn();
   if (now >= listen_at_ && state_->shard().exclusive()) listen_at_ = listeners_.Look();
   if (listen_at_ == MonoUs(INT64_MAX) && listeners_.is_needed()) listen_at_ = now + kListenRenewUs;

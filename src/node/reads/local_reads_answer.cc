@@ -17,6 +17,12 @@ namespace {
 // More is left to a transaction, which has limits and timeouts for large replies.
 constexpr size_t kAnsweredBytesMax = size_t{16} << 20;
 
+// Many such answers may be under way at once (coordinator/admission.h).
+size_t SmallAnswerBytesMax(size_t limit_bytes) {
+  return limit_bytes == 0 ? kAnsweredBytesMax
+                          : std::clamp(limit_bytes / 1024, size_t{256} << 10, kAnsweredBytesMax);
+}
+
 }  // namespace
 
 bool LocalReads::MayAnswer(const KeyRef& key, MonoUs now) const {
@@ -103,6 +109,9 @@ void LocalReads::Answer(const CallMessage& read) {
     }
     answer.age_us = static_cast<uint64_t>(now - changed_by);
     Open(reader.db, now);
+    reader.reply_limit.bytes_max =
+        step.checks_memory ? SmallAnswerBytesMax(state_->shard().eviction().budget().limit_bytes())
+                           : kAnsweredBytesMax;
     RunForOther(reader, reads, &answer);
   }
   link_->SendWhenKept(read.from, std::move(answer), CallLink::IfLost::kEmptied);
@@ -120,7 +129,7 @@ void LocalReads::RunForOther(Session& reader, const std::vector<Read>& reads, Ca
   ChangeRecord none;
   Buffer& out = reader.replies.bytes();
   ReplyWriter reply(&out, reader.protocol);
-  reply.Limit(kAnsweredBytesMax);
+  reply.Limit(reader.reply_limit.bytes_max);
   answer->answers.reserve(reads.size());
   for (const Read& read : reads) {
     const size_t from = out.size();

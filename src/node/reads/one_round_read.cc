@@ -8,6 +8,7 @@
 #include "command/pool/fill_read.h"
 #include "command/spec/key_extraction.h"
 #include "node/wire/call_keys.h"
+#include "node/wire/txn_times.h"
 #include "resp/reply_parts.h"
 #include "resp/resp_text.h"
 
@@ -16,8 +17,10 @@ namespace {
 
 // Only the first asks copies, where a write shows for longer than at its leader.
 constexpr int kReadRoundsMax = 3;
-// Beside two round trips, and the time for the keys.
-constexpr int64_t kReadRoundUs = 200'000;
+// A slow node is waited for, since asking again would make it slower. Only a silence of this length,
+// beside two round trips and the time for the keys, means that a message was lost.
+constexpr int64_t kReadRoundUs = kParticipantSilenceUs;
+constexpr int64_t kLargeReadRoundUs = kReadRoundUs + kWorkUsMax;
 constexpr int64_t kReadRoundUsPerKey = 5;
 
 // A round that is repeated would send keymiss events twice.
@@ -116,8 +119,9 @@ bool OneRoundRead::BeginRound(MonoUs now) {
     part_of_key_.push_back(static_cast<uint16_t>(part - parts_.data()));
   }
   began_at_ = now;
-  due_ = now + kReadRoundUs + 2 * state.map().distance_us +
-         kReadRoundUsPerKey * static_cast<int64_t>(key_count());
+  lost_at_ = now + (size_ == Size::kLarge ? kLargeReadRoundUs : kReadRoundUs) +
+             2 * state.map().distance_us + kReadRoundUsPerKey * static_cast<int64_t>(key_count());
+  due_ = now + kTxnLookUs;
   awaited_count_ = parts_.size();
   hit_count_ = 0;
   fill_note_.awaited = 0;
@@ -126,10 +130,12 @@ bool OneRoundRead::BeginRound(MonoUs now) {
     CallMessage read{.kind = CallMessage::Kind::kRead, .id = id_, .serial = first_serial_ + i};
     read.steps = std::move(part.steps);
     read.steps[0].number = part.asks_copies ? 1 : 0;
+    read.steps[0].checks_memory = size_ != Size::kLarge;
     const ShardAddress to =
         part.place == ClusterMap::kNobody
             ? ShardAddress{NodeId(state.map().own_id), static_cast<uint32_t>(state.index())}
             : ShardAddress{NodeId(state.map().nodes[part.place].id), part.first_partition.value()};
+    part.node = to.node;
     link_->Send(to, std::move(read));
   }
   return true;
@@ -138,7 +144,9 @@ bool OneRoundRead::BeginRound(MonoUs now) {
 void OneRoundRead::Receive(CallMessage&& answer) {
   using enum CallMessage::Verdict;
   const uint64_t index = answer.serial - first_serial_;
-  if (answer.id != id_ || index >= parts_.size() || parts_[index].replies.has_value()) return;
+  if (answer.id != id_ || awaited_count_ == 0 || index >= parts_.size() ||
+      parts_[index].replies.has_value())
+    return;
   const MonoUs now = link_->now();
   --awaited_count_;
   Words& replies = parts_[index].replies.emplace(std::move(answer.answers));
@@ -151,7 +159,8 @@ void OneRoundRead::Receive(CallMessage&& answer) {
     replies[0] = std::string(noted->reply);
   }
   hit_count_ += std::min<uint64_t>(answer.hit_count, parts_[index].key_count);
-  has_failed_ |= answer.verdict == kLost || answer.verdict == kTooLarge;
+  has_failed_ |= answer.verdict == kLost || (answer.verdict == kTooLarge && size_ == Size::kLarge);
+  if (answer.verdict == kTooLarge && size_ == Size::kUnknown) size_ = Size::kFoundLarge;
   if (answer.verdict == kNotLeader) reads_->NoteUnleased(now);
   const auto age_us = static_cast<int64_t>(std::min<uint64_t>(answer.age_us, INT32_MAX));
   // A single node has read at one instant anyway.
@@ -159,10 +168,30 @@ void OneRoundRead::Receive(CallMessage&& answer) {
   needs_round_ |= answer.verdict != kOk || !held_at_start;
 }
 
+bool OneRoundRead::AwaitsOnlyLiveNodes() const {
+  const std::vector<ClusterNodeView>& nodes = link_->state().map().nodes;
+  return std::ranges::all_of(parts_, [&](const Part& part) {
+    const auto node = std::ranges::find(nodes, part.node.value(), &ClusterNodeView::id);
+    return part.replies.has_value() || (node != nodes.end() && !node->suspect && !node->failed);
+  });
+}
+
 OneRoundRead::Progress OneRoundRead::Advance(MonoUs now) {
   if (has_failed_) return Progress::kFailed;
   if (!replies_.empty()) return Progress::kDone;
-  if (awaited_count_ > 0) return now < due_ ? Progress::kWaits : Progress::kFailed;
+  if (awaited_count_ > 0) {
+    if (now < due_) return Progress::kWaits;
+    if (!AwaitsOnlyLiveNodes()) return Progress::kFailed;
+    due_ = now + kTxnLookUs;
+    if (now < lost_at_) return Progress::kWaits;
+    awaited_count_ = 0;
+    needs_round_ = true;
+  }
+  if (size_ == Size::kFoundLarge) {
+    size_ = Size::kLarge;
+    round_count_ = 0;
+    return Progress::kIsLarge;
+  }
   if (std::exchange(needs_round_, false))
     return BeginRound(now) ? Progress::kWaits : Progress::kFailed;
   if (!(queue_.empty() ? Merge() : MergeQueue())) return Progress::kFailed;

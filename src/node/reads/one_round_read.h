@@ -29,8 +29,9 @@ class OneRoundRead {
   OneRoundRead(LocalReads* reads, TxnId id, const Session& client, std::vector<Queued> queue);
 
   void Receive(CallMessage&& answer);
+  // kIsLarge, at most once: a node has held back a large answer. The next call asks for it.
   // kFailed: the keys change too often, or a node cannot answer. The command has to take locks.
-  enum class Progress : uint8_t { kWaits, kDone, kFailed };
+  enum class Progress : uint8_t { kWaits, kIsLarge, kDone, kFailed };
   Progress Advance(MonoUs now);
   MonoUs due() const { return due_; }
   // The leases of all rounds, and what the last one would wait for.
@@ -43,6 +44,7 @@ class OneRoundRead {
   struct Part {
     uint16_t place = 0;  // in the cluster map's nodes; kNobody: this node
     PartitionId first_partition;
+    NodeId node{};
     std::vector<Step> steps{};
     bool asks_copies = false;
     size_t key_count = 0;
@@ -52,6 +54,7 @@ class OneRoundRead {
   // Each returns false or null if the command has to take locks.
   bool BeginRound(MonoUs now);
   Part* PartFor(const KeyRef& key, MonoUs now);
+  bool AwaitsOnlyLiveNodes() const;
   bool Merge();
   bool MergeQueue();
   size_t key_count() const { return queue_.empty() ? args_->size() - 1 : queue_.size(); }
@@ -67,11 +70,14 @@ class OneRoundRead {
   int round_count_ = 0;
   uint64_t first_serial_ = 0;  // of this round's parts
   MonoUs began_at_;
+  MonoUs lost_at_;  // the round's answers no longer come
   MonoUs due_;
   std::vector<Part> parts_;
   std::vector<uint16_t> part_of_key_;
   size_t awaited_count_ = 0;
   uint64_t hit_count_ = 0;
+  enum class Size : uint8_t { kUnknown, kFoundLarge, kLarge };
+  Size size_ = Size::kUnknown;
   bool needs_round_ = true;
   bool has_failed_ = false;
   FillNote fill_note_;

@@ -60,6 +60,10 @@ bool KeyInterests::Await(const CallMessage& request, const Step& step) {
   if (!waiter.takes) return true;
   // Its turn outlasts this attempt, which may yet fail at the lock of another key.
   if (!Exists(key)) waiter.turn_until.reset();
+  return IsTurnOf(waiter, key);
+}
+
+bool KeyInterests::IsTurnOf(const Waiter& waiter, const Key& key) const {
   const Waiter& first = *std::ranges::find(waiters_.at(key), true, &Waiter::takes);
   return &first == &waiter || !first.turn_until.has_value() || state_->now() >= *first.turn_until;
 }
@@ -124,11 +128,34 @@ void KeyInterests::Refresh(PartitionId partition, TxnId id) {
   if (found != interests_.end()) found->second.until = state_->now() + kWatchLeaseUs;
 }
 
-void KeyInterests::Wake(Waiter* waiter) {
-  if (std::exchange(waiter->is_woken, true)) return;
-  const auto& [partition, id] = waiter->name;
-  PostCall(state_, waiter->client,
-           {.kind = CallMessage::Kind::kWake, .id = id, .partition = partition});
+void KeyInterests::Renew(ShardAddress client, const WaitRenewal& renewal) {
+  const MonoUs until = state_->now() + kWaitLeaseUs;
+  const auto is_due = [this](const auto& wait) {
+    const auto& [key, waiter] = wait;
+    return waiter->is_woken || (waiter->takes && Exists(key) && IsTurnOf(*waiter, key));
+  };
+  auto next = interests_.begin();
+  for (const uint64_t number : renewal.numbers) {
+    const Name name{renewal.partition, {renewal.origin, number}};
+    // They come in order, so it is mostly the next one.
+    if (next == interests_.end() || next->first != name) next = interests_.find(name);
+    const bool is_known = next != interests_.end();
+    if (!is_known || std::ranges::any_of(next->second.waits, is_due))
+      SendWake(client, name, CallMessage::Verdict::kLost);
+    if (is_known) next++->second.until = until;
+  }
+}
+
+void KeyInterests::SendWake(ShardAddress client, const Name& name, CallMessage::Verdict verdict) {
+  PostCall(state_, client,
+           {.kind = CallMessage::Kind::kWake,
+            .id = name.second,
+            .partition = name.first,
+            .verdict = verdict});
+}
+
+void KeyInterests::Wake(Waiter* waiter, CallMessage::Verdict verdict) {
+  if (!std::exchange(waiter->is_woken, true)) SendWake(waiter->client, waiter->name, verdict);
 }
 
 void KeyInterests::WakeFirstTaker(std::list<Waiter>* waiters) {
@@ -176,7 +203,7 @@ void KeyInterests::WakeAll(PartitionId partition) {
        next != interests_.end() && next->first.first == partition; ++next) {
     for (const auto& [key, waiter] : next->second.waits) {
       if (waiter->takes) WakeFirstTaker(&waiters_.at(key));
-      Wake(&*waiter);
+      Wake(&*waiter, CallMessage::Verdict::kLost);
     }
   }
 }

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "node/calls/call_link.h"
+#include "node/wire/typed_calls.h"
 
 namespace torc::cluster {
 
@@ -31,6 +32,8 @@ class KeyInterests final : private EffectSink {
   // has failed, or if it is an earlier waiter's turn to take what is there; else "1".
   std::string Run(const CallMessage& request, const Step& step);
   void Refresh(PartitionId partition, TxnId id);
+  // Wakes those of the commands that it does not know, or that should have tried again by now.
+  void Renew(ShardAddress client, const WaitRenewal& renewal);
   void Drop(PartitionId partition, TxnId id);
   // Of the partition, encoded; empty if there are none.
   std::string InterestsToHand(PartitionId partition) const;
@@ -69,7 +72,11 @@ class KeyInterests final : private EffectSink {
   Waiter& Enqueue(const Key& key, const Waiter& waiter);
   // Returns whether it may take what is there.
   bool Await(const CallMessage& request, const Step& step);
-  void Wake(Waiter* waiter);
+  // Whether no earlier waiter has the first claim on the key.
+  bool IsTurnOf(const Waiter& waiter, const Key& key) const;
+  // kLost: nothing is known to have come for it.
+  void SendWake(ShardAddress client, const Name& name, CallMessage::Verdict verdict);
+  void Wake(Waiter* waiter, CallMessage::Verdict verdict = CallMessage::Verdict::kOk);
   void WakeAll(PartitionId partition);
   // Which begins its turn.
   void WakeFirstTaker(std::list<Waiter>* waiters);

@@ -50,6 +50,10 @@ Participant::Participant(CallLink* link, Scratch* scratch)
   };
   link->Serve({kDecide, kCommit}, {.is_for_partition = true, .needs_all_shards = is_observed},
               receive);
+  link->Serve<WaitRenewal>({.is_for_partition = true},
+                           [this](ShardAddress from, WaitRenewal&& renewal) {
+                             if (Serves(renewal.partition)) interests_.Renew(from, renewal);
+                           });
 }
 
 // A unit in the middle of a hand-over would end the term.
@@ -390,7 +394,7 @@ void Participant::Look() {
   state().locks.RemindWaiting();
   LookAtDecisions(now);
   if (now < interests_at_) return;
-  interests_at_ = now + kWaitPollUs;
+  interests_at_ = now + kWaitRenewUs;
   interests_.DropSilent(now);
 }
 

@@ -44,7 +44,8 @@ void Fields(auto& io, Like<CallMessage> auto& v) {
       v.kind >= CallMessage::Kind::kLeaseAsk)
     io(v.steps);
   if (v.kind == CallMessage::Kind::kDecide) io(v.secondaries);
-  if (v.kind <= CallMessage::Kind::kDecide) io(v.voided);
+  if (v.kind <= CallMessage::Kind::kDecide || v.kind == CallMessage::Kind::kRenewWaits)
+    io(v.voided);
   if (v.kind > CallMessage::Kind::kNodeCall) io(v.verdict, v.has_effects, v.answers);
   if (v.kind == CallMessage::Kind::kReadAnswer) io(v.age_us, v.hit_count);
   io.Last(v.parts);

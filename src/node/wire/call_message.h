@@ -105,7 +105,7 @@ struct Step {
     // --- For a node or a partition
     kSearch,  // args: a set of partitions, a request and its command (search_plans.cc)
     // --- For a node
-    kReserved,  // an earlier release drops its indexes for it
+    kReserved,  // unused
     // args: a command on available keys, whose reply is the answer; or FLUSHDB or FLUSHALL and a
     // slot, answered by the slot to go on with. The number has `copies` and `stall`
     kAvailable,
@@ -159,7 +159,9 @@ struct CallMessage {
     kAnswer,      // to kRun, kPrepare and kDecide
     kNodeAnswer,  // serial: of the kNodeCall. kLost: it has not run; answers: Step::stall
     kWaiting,     // to kKeep: the request waits for locks
-    kWake,        // id: an interest whose key has changed. If it is unknown, the answer is kDrop
+    // id: an interest whose key has changed, or with kLost one that its leader no longer has. If it is
+    // unknown, the answer is kDrop.
+    kWake,
     // --- About the lease of a hot key (node/leases/)
     kLeaseAsk,
     kLeaseGrant,
@@ -170,15 +172,16 @@ struct CallMessage {
     kTouched,
     // --- Reads without locks (node/reads/)
     // serial; steps: a command with some of its keys, or with `is_nested` the one-key reads of a MULTI.
-    // The first has number 1 if copies are to answer. An earlier release answers only the first.
+    // The first has number 1 if copies are to answer. With `checks_memory` a large answer is kTooLarge.
     kRead,
     kReadAnswer,  // serial; answers: the replies. kNotLeader, kConflict: a key is not current there
     // --- About the keys of a pipeline (loop/order/); serial: of the hold
     kHoldKeys,    // answers: the cells, of two bytes each, the lower first
     kHoldAnswer,  // kConflict: one of them is held or wanted
     kFreeKeys,
+    kRenewWaits,  // has a type of its own
   };
-  static constexpr size_t kKindCount = static_cast<size_t>(Kind::kFreeKeys) + 1;
+  static constexpr size_t kKindCount = static_cast<size_t>(Kind::kRenewWaits) + 1;
   enum class Verdict : uint8_t {
     kOk,
     kConflict,   // another transaction has the locks, and the request may not wait
@@ -228,7 +231,7 @@ inline bool MayStream(const CallMessage& message) {
   const CallMessage::Kind kind = message.kind;
   if (kind == kNodeCall) return !message.steps.empty() && message.steps[0].needs_no_order();
   if (kind == kNodeAnswer) return message.verdict == CallMessage::Verdict::kOk;
-  return kind <= kApplied || kind == kAnswer || kind >= kTouched;
+  return kind <= kApplied || kind == kAnswer || kind == kWake || kind >= kTouched;
 }
 
 std::string EncodeCallMessage(const CallMessage& message);

@@ -49,8 +49,8 @@ inline constexpr int64_t kDecisionTrustedUs = 15'000'000;
 inline constexpr int64_t kReceiptKeptUs = 600'000'000;
 inline constexpr int64_t kReceiptLookUs = 1'000'000;
 
-// A blocked command tries again so often without being woken, which renews its interest.
-inline constexpr int64_t kWaitPollUs = 1'000'000;
+// The interests of blocked commands are renewed so often, and last so long.
+inline constexpr int64_t kWaitRenewUs = 1'000'000;
 inline constexpr int64_t kWaitLeaseUs = 3'000'000;
 // So long later waiters leave a key to the one that was woken for it. That one may queue for the key's
 // lock behind all others.

@@ -79,6 +79,17 @@ bool Unpack(CallMessage&& message, RedirectedKeys* call) {
   return TakeOnlyAnswer(&message, &call->keys);
 }
 
+CallMessage Pack(WaitRenewal call) {
+  return {.kind = WaitRenewal::kKind,
+          .id = {.origin = call.origin},
+          .partition = call.partition,
+          .voided = std::move(call.numbers)};
+}
+bool Unpack(CallMessage&& message, WaitRenewal* call) {
+  *call = {message.partition, message.id.origin, std::move(message.voided)};
+  return true;
+}
+
 CallMessage Pack(KeyLeaseAsk call) {
   CallMessage message = LeaseMessage(KeyLeaseAsk::kKind, call.db, std::move(call.key));
   message.partition = call.partition;

@@ -48,6 +48,17 @@ struct RedirectedKeys {
   bool operator==(const RedirectedKeys&) const = default;
 };
 
+// --- For blocked commands (node/coordinator/blocked_commands.h)
+
+// The interests that one shard still has in a partition's keys.
+struct WaitRenewal {
+  static constexpr auto kKind = CallMessage::Kind::kRenewWaits;
+  PartitionId partition{};
+  uint64_t origin = 0;
+  std::vector<uint64_t> numbers{};
+  bool operator==(const WaitRenewal&) const = default;
+};
+
 // --- Leases of hot keys (node/leases/)
 
 struct KeyLeaseAsk {
@@ -120,6 +131,7 @@ CallMessage Pack(RelayedEvents call);
 CallMessage Pack(const ChangedKeys& call);
 CallMessage Pack(MonitorLine call);
 CallMessage Pack(RedirectedKeys call);
+CallMessage Pack(WaitRenewal call);
 CallMessage Pack(KeyLeaseAsk call);
 CallMessage Pack(KeyLeaseGrant call);
 CallMessage Pack(KeyLeaseRevoke call);
@@ -131,6 +143,7 @@ bool Unpack(CallMessage&& message, RelayedEvents* call);
 bool Unpack(CallMessage&& message, ChangedKeys* call);
 bool Unpack(CallMessage&& message, MonitorLine* call);
 bool Unpack(CallMessage&& message, RedirectedKeys* call);
+bool Unpack(CallMessage&& message, WaitRenewal* call);
 bool Unpack(CallMessage&& message, KeyLeaseAsk* call);
 bool Unpack(CallMessage&& message, KeyLeaseGrant* call);
 bool Unpack(CallMessage&& message, KeyLeaseEnd* call);

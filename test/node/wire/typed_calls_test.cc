@@ -29,6 +29,9 @@ TEST_CASE("calls for listeners keep their bytes") {
       ChangedKeys{7, true, {{ClientId(12), "key"}}},
       {.kind = CallKind::kChanged, .serial = 7, .has_effects = true, .answers = {"12", "key"}});
   CheckTravelsAs(MonitorLine{"line"}, {.kind = CallKind::kMonitored, .answers = {"line"}});
+  CheckTravelsAs(
+      WaitRenewal{PartitionId(3), 7, {1, 2}},
+      {.kind = CallKind::kRenewWaits, .id = {7, 0}, .partition = PartitionId(3), .voided = {1, 2}});
   CheckTravelsAs(RedirectedKeys{ClientId(9), "keys"},
                  {.kind = CallKind::kRedirected, .serial = 9, .answers = {"keys"}});
 }
