@@ -140,7 +140,7 @@ class Tier(LinkedCase):
         def fill_buffers():
             senders = [self.link(node.port) for _ in range(3)]
             for sender in senders:
-                sender.socket.sendall(b"*2\r\n$4\r\nECHO\r\n$%d\r\n" % (MEMORY // 2) + bytes(MEMORY // 2))
+                sender.socket.sendall(b"*3\r\n$3\r\nSET\r\n$5\r\nlarge\r\n$%d\r\n" % (MEMORY // 2) + bytes(MEMORY // 2))
             self.until(lambda: self.figure(node, "used_memory") > 1.5 * MEMORY)
             return senders
         senders = fill_buffers()

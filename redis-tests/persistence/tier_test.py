@@ -55,7 +55,7 @@ class Tier(server_in_folder.FolderTest):
     def test_a_buffer_that_fills_the_memory_refuses_writes_only_if_it_stays(self):
         link = self.serve(*TIER)
         with socket.create_connection(("127.0.0.1", self.port)) as slow:
-            slow.sendall(b"*2\r\n$4\r\nECHO\r\n$%d\r\n%s" % (MEMORY + 1, bytes(MEMORY)))
+            slow.sendall(b"*3\r\n$3\r\nSET\r\n$5\r\nlarge\r\n$%d\r\n%s" % (MEMORY + 1, bytes(MEMORY)))
             await_that(lambda: int(info_of(link)["used_memory"]) > MEMORY, self.told)
             fill(link, KEYS[:10], SIZE)
 

@@ -69,6 +69,8 @@ class Aof final : public AofControl, public BackgroundWork {
   Status ApplyPolicy();
   // Writes and syncs what is left; nothing is logged any more.
   void Close();
+  // Bytes of all shards that wait for the log's thread.
+  uint64_t waiting_bytes() const { return thread_ == nullptr ? 0 : thread_->waiting_bytes(); }
   // So long the log's thread has been writing.
   uint64_t write_us() const { return thread_ == nullptr ? 0 : thread_->figures().write_us.load(); }
 

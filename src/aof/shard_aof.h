@@ -59,8 +59,6 @@ class ShardAof {
     if (thread_ == nullptr) return base_;
     return base_ + thread_->handed() + (channel_->open()->empty() ? 0 : 1);
   }
-  // Bytes of all shards that wait for the log's thread.
-  uint64_t waiting_bytes() const { return thread_ == nullptr ? 0 : thread_->waiting_bytes(); }
   uint64_t durable() const { return thread_ == nullptr ? base_ : base_ + thread_->durable(); }
 
  private:

@@ -19,9 +19,17 @@ size_t GrownBytes(size_t capacity_bytes) {
 }  // namespace
 
 void Buffer::Release() {
-  Free(block_);
-  block_ = nullptr;
+  if (block_ == nullptr) return;
+  const auto block_bytes = static_cast<int64_t>(allocated_bytes());
+  Free(std::exchange(block_, nullptr));
+  CountInTransit(-block_bytes);
   begin_ = end_ = 0;
+}
+
+char* Buffer::GiveAway() {
+  CountInTransit(-static_cast<int64_t>(allocated_bytes()));
+  begin_ = end_ = 0;
+  return std::exchange(block_, nullptr);
 }
 
 void Buffer::MakeRoom(size_t n, Growth growth) {
@@ -37,8 +45,12 @@ void Buffer::MakeRoom(size_t n, Growth growth) {
   const bool ahead = growth == Growth::kAhead && live > 0;
   const size_t wanted = std::max({live + n, ahead ? GrownBytes(live) : 0, kBlockBytesMin});
   const size_t block_bytes = AllocationSize(wanted + kHeaderBytes);
+  const auto former_bytes = static_cast<int64_t>(allocated_bytes());
+  CountInTransit(static_cast<int64_t>(block_bytes));
   if (begin_ == 0 && block_ != nullptr && live > 0) {
-    block_ = static_cast<char*>(Reallocate(block_, block_bytes));
+    block_ = static_cast<char*>(live < kPurgedWhenFreedBytes
+                                    ? Reallocate(block_, block_bytes)
+                                    : ReallocateLarge(block_, kHeaderBytes + live, block_bytes));
   } else {
     auto* fresh = static_cast<char*>(Allocate(block_bytes));
     if (live > 0) std::memcpy(fresh + kHeaderBytes, data(), live);
@@ -47,6 +59,7 @@ void Buffer::MakeRoom(size_t n, Growth growth) {
     begin_ = 0;
     end_ = live;
   }
+  if (former_bytes != 0) CountInTransit(-former_bytes);
   StoreLe(block_, block_bytes - kHeaderBytes);
 }
 

@@ -12,6 +12,8 @@
 // the live ones down instead of growing. Every byte is thus moved O(1) times, however small the
 // pieces a slow reader takes. (Refused: moving on each Consume, quadratic for a large reply drained
 // in small writes; a ring, because parsers and write(2) want one contiguous view.)
+//
+// Its block is memory in transit (base/memory.h), so stored data does not belong into one.
 
 #include <cstddef>
 #include <cstring>
@@ -92,10 +94,7 @@ class Buffer {
   // Bytes of the block in front of the live ones.
   size_t head_bytes() const { return kHeaderBytes + begin_; }
   // Hands over the block, of allocated_bytes(), to be freed with Free; null if there is none.
-  char* GiveAway() {
-    begin_ = end_ = 0;
-    return std::exchange(block_, nullptr);
-  }
+  char* GiveAway();
   void Swap(Buffer& other) noexcept {
     std::swap(block_, other.block_);
     std::swap(begin_, other.begin_);

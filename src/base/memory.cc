@@ -68,6 +68,8 @@ namespace torc {
 namespace {
 
 thread_local uint64_t thread_unmetered_bytes = 0;  // wraps
+// Negative for a moment if a block that is claimed becomes a value.
+constinit std::atomic<int64_t> transit_bytes = 0;
 
 size_t MeteredBytesOfThread() {
   thread_local MemoryMeter meter = [] {
@@ -169,6 +171,23 @@ char* DiscardTail(char* begin, char* end, size_t size_bytes) {
   return tail;
 }
 
+void* ReallocateLarge(void* p, size_t used_bytes, size_t new_size_bytes) {
+  constexpr size_t kSliceBytes = size_t{1} << 20;
+#ifndef TORC_LIBC_MALLOC
+  if (xallocx(p, new_size_bytes, 0, 0) >= new_size_bytes) return p;
+#endif
+  auto* const from = static_cast<char*>(p);
+  auto* const to = static_cast<char*>(Allocate(new_size_bytes));
+  for (size_t end = used_bytes; end > 0;) {
+    const size_t begin = end - std::min(end, kSliceBytes);
+    std::memcpy(to + begin, from + begin, end - begin);
+    DiscardTail(from + begin, from + end, end - begin);
+    end = begin;
+  }
+  Free(p);
+  return to;
+}
+
 void ClearBytes(char* begin, size_t size_bytes) {
   constexpr size_t kManyBytes = size_t{512} << 10;
   char* const end = begin + size_bytes;
@@ -188,9 +207,6 @@ size_t UsableSize(const void* p) {
 
 size_t AllocationSize(size_t size_bytes) {
   return size_bytes;  // exact, so that sanitizers see every overrun
-}
-AllocatorStats ReadAllocatorStats() {
-  return {.allocated_bytes = AllocatedBytes()};
 }
 AllocatorStats LastAllocatorStats() {
   return {.allocated_bytes = __sanitizer_get_current_allocated_bytes()};
@@ -285,11 +301,6 @@ constinit std::atomic<uint16_t> known_sizes[kKnownSizeBytesMax / kSizeStepBytes]
   const size_t size =
       known_sizes[(size_bytes - 1) / kSizeStepBytes].load(std::memory_order_relaxed);
   return size != 0 ? size : AskForSize(size_bytes);
-}
-
-AllocatorStats ReadAllocatorStats() {
-  AdvanceEpoch();
-  return LastAllocatorStats();
 }
 
 AllocatorStats LastAllocatorStats() {
@@ -443,6 +454,30 @@ const char* AllocatorName() {
 
 #endif
 
+void CountInTransit(int64_t bytes) {
+  transit_bytes.fetch_add(bytes, std::memory_order_relaxed);
+  __atomic_store_n(&thread_unmetered_bytes, thread_unmetered_bytes + static_cast<uint64_t>(bytes),
+                   __ATOMIC_RELAXED);
+}
+
+size_t TransitBytes() {
+  return static_cast<size_t>(std::max<int64_t>(transit_bytes.load(std::memory_order_relaxed), 0));
+}
+
+// Blocks come and go while the allocator is asked, so the higher of two readings is taken.
+size_t CountedBytes() {
+  const size_t before_bytes = TransitBytes();
+  const size_t allocated_bytes = AllocatedBytes();
+  return allocated_bytes - std::min(allocated_bytes, std::max(before_bytes, TransitBytes()));
+}
+
+AllocatorStats ReadAllocatorStats() {
+  const size_t counted_bytes = CountedBytes();
+  AllocatorStats stats = LastAllocatorStats();
+  stats.counted_bytes = counted_bytes;
+  return stats;
+}
+
 void MemoryMeter::MeasureBy(std::function<size_t()> gauge) {
   *this = {};
   gauge_ = std::move(gauge);
@@ -451,7 +486,7 @@ void MemoryMeter::MeasureBy(std::function<size_t()> gauge) {
 void MemoryMeter::Sync() {
   if (gauge_ != nullptr) return;
   CountThisThread();
-  base_bytes_ = AllocatedBytes() - thread_bytes();
+  base_bytes_ = CountedBytes() - thread_bytes();
 }
 
 size_t MemoryMeter::thread_bytes() const {

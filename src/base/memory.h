@@ -25,7 +25,10 @@ void* AllocateLines(size_t size_bytes);
 void* Reallocate(void* p, size_t size_bytes);
 // p may be null.
 void Free(void* p);
-// The same two for a block that was asked for with `size_bytes` last, by Allocate or Reallocate. The
+// Grows a block of megabytes that has `used_bytes` in use. If it has to move, the old pages go back to
+// the system while they are copied, so the process never holds both.
+void* ReallocateLarge(void* p, size_t used_bytes, size_t new_size_bytes);
+// Reallocate and Free for a block that was last asked for with `size_bytes`. The
 // allocator need not look its size up, which is a cache miss.
 void* Reallocate(void* p, size_t size_bytes, size_t new_size_bytes);
 void Free(void* p, size_t size_bytes);
@@ -59,19 +62,45 @@ struct AllocatorStats {
   size_t resident_bytes = 0;   // pages backed by memory
   size_t retained_bytes = 0;   // address space kept for reuse
   size_t muzzy_bytes = 0;      // pages that the kernel may take back
+  size_t counted_bytes = 0;    // part of allocated_bytes: as CountedBytes
 };
 // Refreshes the allocator's figures, for which it walks all arenas: some 20 microseconds. Under
-// sanitizers only allocated_bytes is known.
+// sanitizers only allocated_bytes and counted_bytes are known.
 AllocatorStats ReadAllocatorStats();
-// The same as of the last refresh, for next to nothing: what one command tells in several places
-// needs one refresh.
+// The same as of the last refresh, without counted_bytes, for next to nothing: what one command tells in
+// several places needs one refresh.
 AllocatorStats LastAllocatorStats();
 // Bytes allocated now, for the same price as ReadAllocatorStats.
 size_t AllocatedBytes();
 // How often the figures were refreshed; under sanitizers, by the calling thread.
 uint64_t AllocatorRefreshCount();
 
-// What the process has allocated, exact at each Sync and between them as far as the thread that
+// Memory in transit is that of all Buffers: replies, frames, logs and snapshots on their way out. It
+// drains by itself and no eviction shrinks it, so it does not count against maxmemory.
+// Call it before such a block is allocated, and with a negative size after it is freed: then no other
+// thread takes the block for data.
+void CountInTransit(int64_t bytes);
+size_t TransitBytes();
+// AllocatedBytes without those in transit: what maxmemory limits.
+size_t CountedBytes();
+
+// Has some bytes of buffers count against maxmemory after all, such as a value that is arriving.
+class CountedClaim {
+ public:
+  CountedClaim() = default;
+  ~CountedClaim() { Set(0); }
+  CountedClaim(const CountedClaim&) = delete;
+  CountedClaim& operator=(const CountedClaim&) = delete;
+
+  void Set(size_t bytes) {
+    if (bytes != bytes_) CountInTransit(static_cast<int64_t>(std::exchange(bytes_, bytes) - bytes));
+  }
+
+ private:
+  size_t bytes_ = 0;
+};
+
+// The process's CountedBytes, exact at each Sync and between them as far as the thread that
 // called it allocates and frees: reading costs a few loads, so it can be asked at every command.
 class MemoryMeter {
  public:
@@ -87,8 +116,8 @@ class MemoryMeter {
   uint64_t turnover_bytes() const {
     return allocated_ == nullptr ? 0 : __atomic_load_n(allocated_, __ATOMIC_RELAXED);
   }
-  // As AllocatedBytes, or the gauge.
-  size_t MeasureProcess() const { return gauge_ == nullptr ? AllocatedBytes() : gauge_(); }
+  // As CountedBytes, or the gauge.
+  size_t MeasureProcess() const { return gauge_ == nullptr ? CountedBytes() : gauge_(); }
   // For a simulator, whose processes share the allocator: from now on all figures are the gauge's.
   void MeasureBy(std::function<size_t()> gauge);
 

@@ -18,6 +18,8 @@ constexpr int64_t kUnauthenticatedMsMax = 60000;
 constexpr int64_t kHandshakeMsMax = 10000;
 // As in Redis, what fits into a client's fixed buffer does not count.
 constexpr size_t kFixedBufferBytes = 16384;
+// A smaller request finds room when it runs.
+constexpr size_t kWorthMakingBytes = size_t{32} << 10;
 
 }  // namespace
 
@@ -72,7 +74,7 @@ bool ClientLimits::IsFarOverOutput(Connection& connection) {
     limit.is_exceeded = false;
     if (connection.killed()) return true;
     const bool is_hard = hard_bytes > 0 && hard_bytes < limit.bytes_max;
-    is_hard ? NoteOverOutput(connection) : NoteEvicted(connection, limit.bytes_max);
+    is_hard ? NoteOverOutput(connection) : clients_->Evict(&connection, limit.bytes_max);
     return true;
   }
   return hard_bytes > 0 && connection.pending_output_bytes() > hard_bytes + kFixedBufferBytes &&
@@ -80,7 +82,7 @@ bool ClientLimits::IsFarOverOutput(Connection& connection) {
 }
 
 // Another node's link carries the commands of many clients. It is never evicted, but they would be.
-void ClientLimits::LimitReplies(Connection& connection) const {
+void ClientLimits::LimitReplies(Connection& connection, size_t read_bytes_max) const {
   constexpr uint64_t kUnlimitedBytes = uint64_t{1} << 60;
   Session& session = connection.session();
   const bool is_link = session.forward_round != 0;
@@ -88,8 +90,11 @@ void ClientLimits::LimitReplies(Connection& connection) const {
   const size_t all_bytes = session.no_evict && !is_link ? 0 : LimitBytes();
   if (all_bytes != 0 && (bytes == 0 || all_bytes < bytes)) bytes = all_bytes;
   const bool is_limited = bytes != 0 && bytes < kUnlimitedBytes && !IsReplica(session);
-  session.reply_limit.bytes_max = is_limited ? bytes + kFixedBufferBytes : 0;
-  session.reply_limit.closes = !is_link;
+  ReplyLimit& limit = session.reply_limit;
+  limit.bytes_max = is_limited ? bytes + kFixedBufferBytes : read_bytes_max;
+  limit.closes = is_limited && !is_link;
+  limit.spares_writes = !is_limited;
+  limit.is_exceeded &= limit.closes;
 }
 
 bool ClientLimits::IsOverTime(const Connection& connection, bool waits) const {
@@ -102,7 +107,8 @@ bool ClientLimits::IsOverTime(const Connection& connection, bool waits) const {
            session.subscriptions != nullptr || session.monitor || IsReplica(session) ||
            session.replies.awaited() > 0 || session.forward_round != 0;
   if (options_->timeout_s == 0 || waits) return false;
-  if (now_ms - session.last_used_unix_ms <= options_->timeout_s * 1000) return false;
+  const int64_t active_ms = std::max(session.last_used_unix_ms, connection.traffic.moved_at_ms());
+  if (now_ms - active_ms <= options_->timeout_s * 1000) return false;
   Log(LogLevel::kVerbose, "Closing idle client");
   return true;
 }
@@ -147,12 +153,6 @@ void ClientLimits::LimitLarge(std::span<const CommandBatch::Work> works) {
   if (any_large) LimitAll();
 }
 
-void ClientLimits::NoteEvicted(const Connection& connection, size_t bytes) {
-  Log(LogLevel::kNotice, "Evicting client %s: its buffers take %zu bytes",
-      connection.stream().PeerAddress().c_str(), bytes);
-  ++clients_->figures().evicted;
-}
-
 void ClientLimits::LimitAll() {
   const size_t limit_bytes = OwnLimitBytes();
   if (clients_->counted_bytes() <= limit_bytes) return;
@@ -165,11 +165,7 @@ void ClientLimits::LimitAll() {
       [](const Connection* a, const Connection* b) { return a->counted_bytes > b->counted_bytes; });
   for (Connection* connection : largest_first) {
     if (clients_->counted_bytes() <= limit_bytes) break;
-    NoteEvicted(*connection, connection->counted_bytes);
-    clients_->Uncount(connection);
-    connection->Kill();
-    connection->session().close_after_reply = true;
-    owner_->Ready(connection);
+    clients_->Evict(connection, connection->counted_bytes);
   }
 }
 
@@ -185,10 +181,23 @@ size_t ClientLimits::EvictFor(size_t wanted_bytes) {
   return wanted_bytes - std::min(wanted_bytes, static_cast<size_t>(freed_bytes));
 }
 
+// Another node's write may have a stamp before its name.
+void ClientLimits::JudgeRequest(Connection& connection) const {
+  if (connection.parser().args_left() <= 0 || connection.parser().discarding() ||
+      connection.unfinished_bytes() < kWorthMakingBytes)
+    return;
+  const Session& session = connection.session();
+  const Command* const command =
+      FindCalled(shard_->services(), session, connection.unfinished_name());
+  connection.brings_data = command == nullptr ? session.forward_round != 0
+                                              : session.authenticated && (command->Has(kDenyOom) ||
+                                                                          RunsScript(*command));
+}
+
 void ClientLimits::MakeRoomFor(Connection& connection) {
-  constexpr size_t kWorthMakingBytes = size_t{32} << 10;
   const size_t wanted_bytes = connection.wanted_bytes();
-  if (wanted_bytes < kWorthMakingBytes || !shard_->eviction().limited()) return;
+  if (wanted_bytes < kWorthMakingBytes || !connection.brings_data || !shard_->eviction().limited())
+    return;
   if (!connection.stream().reading()) return;
   const size_t missing_bytes = EvictFor(wanted_bytes);
   if (missing_bytes == 0) return;

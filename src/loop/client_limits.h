@@ -22,10 +22,9 @@ class Shard;
 
 class ClientLimits {
  public:
-  // `owner`: is told of clients that have to be closed. All must outlive this.
-  ClientLimits(Shard* shard, const ServerOptions* options, ClientTable* clients,
-               ConnectionOwner* owner)
-      : shard_(shard), options_(options), clients_(clients), owner_(owner) {}
+  // All must outlive this.
+  ClientLimits(Shard* shard, const ServerOptions* options, ClientTable* clients)
+      : shard_(shard), options_(options), clients_(clients) {}
   // maxmemory-clients is one limit for the clients of all these tables; empty: for the own alone.
   void Share(std::vector<const ClientTable*> tables) { tables_ = std::move(tables); }
 
@@ -37,8 +36,9 @@ class ClientLimits {
   // So many that sending must not even begin, however fast the client reads; or one was too large to
   // be built.
   bool IsFarOverOutput(Connection& connection);
-  // Gives its session the limit of one reply, from the hard limit and maxmemory-clients.
-  void LimitReplies(Connection& connection) const;
+  // Gives its session the limit of one reply, from the hard limit and maxmemory-clients. Where neither
+  // is set, a read gets an error in place of more than `read_bytes_max`; 0: no limit.
+  void LimitReplies(Connection& connection, size_t read_bytes_max) const;
   // It was silent for too long, unless it waits for something (`waits`: for the loop), or does not
   // prove who it is.
   bool IsOverTime(const Connection& connection, bool waits) const;
@@ -52,6 +52,8 @@ class ClientLimits {
   void LimitLarge(std::span<const CommandBatch::Work> works);
 
   // --- Room for large values
+  // Finds out whether the request that has begun to arrive brings any.
+  void JudgeRequest(Connection& connection) const;
   // Evicts keys for one that has begun to arrive. Its rest is not read before there is room.
   void MakeRoomFor(Connection& connection);
   bool anybody_waits_for_room() const { return !roomless_.empty(); }
@@ -65,7 +67,6 @@ class ClientLimits {
   };
 
   void NoteOverOutput(const Connection& connection);
-  void NoteEvicted(const Connection& connection, size_t bytes);
   // 0: no limit.
   size_t LimitBytes() const;
   size_t OwnLimitBytes() const;
@@ -75,7 +76,6 @@ class ClientLimits {
   Shard* shard_;
   const ServerOptions* options_;
   ClientTable* clients_;
-  ConnectionOwner* owner_;
   std::vector<const ClientTable*> tables_;
   std::deque<Roomless> roomless_;  // do not read meanwhile
 };

@@ -2,12 +2,44 @@
 
 #include <utility>
 
+#include "base/log.h"
 #include "command/acl/access.h"
 
 namespace torc {
+namespace {
+
+// Changes one part of a sum that only this thread writes.
+void Replace(std::atomic<size_t>* sum, size_t* part, size_t bytes) {
+  if (bytes == *part) return;
+  sum->store(sum->load(std::memory_order_relaxed) + bytes - std::exchange(*part, bytes),
+             std::memory_order_relaxed);
+}
+
+size_t RequestBytesOf(const Connection& connection) {
+  const InputBuffer& input = connection.input();
+  return input.allocated_bytes() - input.put_off_bytes() + connection.aside_bytes();
+}
+
+// A huge request that stores nothing has no other account.
+size_t UnreadBytesOf(Connection& connection) {
+  constexpr size_t kHugeBytes = size_t{1} << 20;
+  if (connection.killed() || !IsOrdinaryClient(connection.session())) return 0;
+  const size_t bytes = connection.pending_output_bytes() + connection.input().put_off_bytes();
+  if (connection.brings_data || connection.parser().idle()) return bytes;
+  const size_t request_bytes = connection.input().bytes().size() + connection.aside_bytes();
+  return request_bytes < kHugeBytes ? bytes : bytes + request_bytes;
+}
+
+// A connection does not count against maxmemory: maxclients bounds them.
+int64_t FixedBytes() {
+  return static_cast<int64_t>(sizeof(Connection) + Stream::allocated_bytes());
+}
+
+}  // namespace
 
 Connection* ClientTable::Add(Stream stream, ConnectionOwner* owner, ClientId id) {
   owner_ = owner;
+  CountInTransit(FixedBytes());
   auto connection = std::make_unique<Connection>(std::move(stream), owner);
   Connection* raw = connection.get();
   raw->session().id = id;
@@ -19,17 +51,26 @@ Connection* ClientTable::Add(Stream stream, ConnectionOwner* owner, ClientId id)
 }
 
 void ClientTable::Count(Connection* connection) {
+  Replace(&unread_bytes_, &connection->counted_unread_bytes, UnreadBytesOf(*connection));
   // Who was killed for its memory must not have others killed as well before it is gone.
   const size_t bytes = connection->killed() ? 0 : connection->allocated_bytes();
   if (bytes == connection->counted_bytes) return;
-  counted_bytes_.store(counted_bytes() + bytes - connection->counted_bytes,
-                       std::memory_order_relaxed);
-  connection->counted_bytes = bytes;
+  Replace(&counted_bytes_, &connection->counted_bytes, bytes);
+  connection->input_claim.Set(connection->brings_data ? RequestBytesOf(*connection) : 0);
 }
 
 void ClientTable::Uncount(Connection* connection) {
-  counted_bytes_.store(counted_bytes() - connection->counted_bytes, std::memory_order_relaxed);
-  connection->counted_bytes = 0;
+  Replace(&unread_bytes_, &connection->counted_unread_bytes, 0);
+  Replace(&counted_bytes_, &connection->counted_bytes, 0);
+}
+
+void ClientTable::Evict(Connection* connection, size_t bytes) {
+  if (connection->killed()) return;
+  Log(LogLevel::kNotice, "Evicting client %s: its buffers take %zu bytes",
+      connection->stream().PeerAddress().c_str(), bytes);
+  ++figures_.evicted;
+  Uncount(connection);
+  Disconnect(connection->session().id, false);
 }
 
 void ClientTable::Remove(Connection* connection) {
@@ -40,6 +81,7 @@ void ClientTable::Remove(Connection* connection) {
     SettleTraffic(connection->session());
   }
   connections_.erase(connection->session().id.value());
+  CountInTransit(-FixedBytes());
   count_.store(connections_.size(), std::memory_order_relaxed);
 }
 

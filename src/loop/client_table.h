@@ -22,8 +22,14 @@ struct ClientFigures {
   uint64_t connections_rejected = 0;
   uint64_t output_limit_disconnections = 0;
   uint64_t query_limit_disconnections = 0;
-  uint64_t evicted = 0;  // over maxmemory-clients
+  uint64_t evicted = 0;  // over maxmemory-clients, or the OutputAccount
 };
+
+// Whether the OutputAccount covers it. Other nodes' links carry the commands of many clients, and
+// replicas have limits of their own.
+inline bool IsOrdinaryClient(const Session& session) {
+  return session.forward_round == 0 && !session.no_evict && !IsReplica(session);
+}
 
 class ClientTable final : public ClientDirectory {
  public:
@@ -43,6 +49,8 @@ class ClientTable final : public ClientDirectory {
   // What all connections take, buffers included: each as it was when it was last served or looked
   // at. O(1). Any thread.
   size_t counted_bytes() const { return counted_bytes_.load(std::memory_order_relaxed); }
+  // The same of what clients cost by not reading: replies, and the commands that wait behind them.
+  size_t unread_bytes() const { return unread_bytes_.load(std::memory_order_relaxed); }
   void Count(Connection* connection);
   void Uncount(Connection* connection);
 
@@ -62,6 +70,8 @@ class ClientTable final : public ClientDirectory {
     peaks.Include(peaks_);
     return peaks;
   }
+  // Closes a connection whose buffers take `bytes`, to free them.
+  void Evict(Connection* connection, size_t bytes);
   // Visits up to `count` connections, going on where the last call stopped.
   void VisitSome(size_t count, const std::function<void(Connection&)>& visit);
 
@@ -78,6 +88,7 @@ class ClientTable final : public ClientDirectory {
  private:
   std::map<uint64_t, std::unique_ptr<Connection>> connections_;  // in order of their ids
   std::atomic<size_t> counted_bytes_{0};  // changed by the loop's thread alone
+  std::atomic<size_t> unread_bytes_{0};   // likewise
   std::atomic<size_t> count_{0};
   size_t killed_count_ = 0;
   uint64_t visit_next_ = 0;

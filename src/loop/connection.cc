@@ -50,7 +50,7 @@ size_t Connection::TurnBytesMax() {
 }
 
 std::span<char> Connection::ReadTarget() {
-  if (puts_off() || gateway_ != nullptr) return {};
+  if (congested_ || input_.has_put_off() || gateway_ != nullptr) return {};
   return input_.ReadTarget(parser_.wanted_bytes(), parser_.wanted_bulk_bytes());
 }
 
@@ -60,7 +60,7 @@ void Connection::OnRead(std::string_view bytes) {
   ++owner_->reads;
   if (gateway_ != nullptr) [[unlikely]]
     bytes = TranslateRequests(bytes);
-  puts_off() ? input_.PutOff(bytes) : input_.Add(bytes);
+  congested_ || input_.has_put_off() ? input_.PutOff(bytes) : input_.Add(bytes);
   owner_->Ready(this);
 }
 
@@ -165,11 +165,17 @@ void Connection::OnWritable() {
 }
 
 // What a client leaves unread is kept, since many send a whole pipeline before they read, but not
-// for ever. Beyond this its commands wait too, in blocks again (InputBuffer::PutOff): such a client
-// costs a gigabyte at worst before it is closed, and others wait for it 5 ms at most.
+// without a limit. Beyond that its commands wait too, in blocks again (InputBuffer::PutOff).
 void Connection::NoteUnread() {
-  constexpr size_t kUnreadBytesMax = size_t{64} << 20;
-  congested_ = stream_.pending_bytes() > kUnreadBytesMax;
+  congested_ = stream_.pending_bytes() > owner_->unread_bytes_max;
+}
+
+void Connection::LookAtTraffic(int64_t now_ms) {
+  traffic.Look({.read_bytes = session_.bytes_in,
+                .written_bytes = session_.bytes_out,
+                .waiting_bytes = stream_.pending_bytes(),
+                .is_mid_request = !input_.empty() || !parser_.idle() || gateway_bytes() > 0},
+               now_ms);
 }
 
 void Connection::Kill() {

@@ -14,12 +14,14 @@
 #include <string_view>
 #include <vector>
 
+#include "base/memory.h"
 #include "command/dispatch/routing.h"
 #include "command/services.h"
 #include "command/session/session.h"
 #include "config/config_values.h"
 #include "loop/key_holds.h"
 #include "loop/open_wait.h"
+#include "loop/traffic_watch.h"
 #include "memcached/gateway.h"
 #include "net/input_buffer.h"
 #include "net/stream.h"
@@ -75,6 +77,7 @@ struct ForwardedCalls {
   bool watches = false;
   bool has_lost_watch = false;  // a watched key has moved: EXEC returns nil
   bool is_sent_back = false;    // by a lock here: later commands wait for the awaited ones
+  uint32_t refusal_count = 0;   // how often one of the awaited has made a link refuse its round
   uint64_t slot_bits = 0;       // of the awaited commands: their slots modulo 64
   uint64_t copy_slot_bits =
       0;  // likewise, of reads that other shards' leased copies may still have
@@ -87,6 +90,20 @@ struct ForwardedCalls {
   std::unique_ptr<OverlappingWrites> overlapping;  // null: none
 };
 
+// The likely size of a reply that another shard or node is yet to give.
+class ReplyEstimate {
+ public:
+  size_t bytes() const { return bytes_; }
+  void Note(size_t reply_bytes) {
+    bytes_ = std::max({reply_bytes, bytes_ - bytes_ / 8, kBytesMin});
+  }
+
+ private:
+  // Small replies do not prove that the next ones will be small.
+  static constexpr size_t kBytesMin = size_t{256} << 10;
+  size_t bytes_ = 4 * kBytesMin;
+};
+
 // Told when a connection has something for the execute phase.
 class ConnectionOwner {
  public:
@@ -94,6 +111,10 @@ class ConnectionOwner {
 
   // A connection's TLS handshake is done, and nothing was read yet.
   std::function<void(Connection&)> secured{};
+
+  // A client's commands wait while it has more to read than this (OutputAccount).
+  static constexpr size_t kUnreadBytesMax = size_t{64} << 20;
+  size_t unread_bytes_max = kUnreadBytesMax;
 
   uint64_t reads = 0;   // of all its connections' sockets
   uint64_t writes = 0;  // to them
@@ -180,6 +201,7 @@ class Connection final : public StreamHandler, public ClientSocket {
   // The client has so much to read that its next commands wait until it has. They are still taken
   // from the kernel: it may send all before it reads anything.
   bool congested() const { return congested_; }
+  void LookAtTraffic(int64_t now_ms);
   ClientClass client_class() const {
     if (IsReplica(session_)) return ClientClass::kReplica;
     return session_.subscriptions != nullptr ? ClientClass::kPubSub : ClientClass::kNormal;
@@ -229,10 +251,16 @@ class Connection final : public StreamHandler, public ClientSocket {
   bool backlog = false;                     // more commands have arrived than a turn takes
   bool skips_trial = false;  // its next command is a script that another shard has sent back
   Waiting waiting = Waiting::kNothing;
-  size_t counted_bytes = 0;  // in the sum of all clients' memory
-  bool closing = false;      // its end waits until it may concern other shards
-  size_t sent_to = 0;        // the shard of its last command that went to another
-  ShardSet wanted_shards;    // kShards: these
+  size_t counted_bytes = 0;         // in the sum of all clients' memory
+  size_t counted_unread_bytes = 0;  // in the sum of the OutputAccount
+  // Its last large request is a write. Then its input is claimed: it counts against maxmemory.
+  bool brings_data = false;
+  CountedClaim input_claim;
+  TrafficWatch traffic;
+  ReplyEstimate remote_replies;
+  bool closing = false;    // its end waits until it may concern other shards
+  size_t sent_to = 0;      // the shard of its last command that went to another
+  ShardSet wanted_shards;  // kShards: these
   ForwardedCalls forwarded;
   UserSeat seat;
   OrderSeat order;
@@ -253,7 +281,6 @@ class Connection final : public StreamHandler, public ClientSocket {
   std::string_view Seal(size_t ready_bytes);
   // The same bytes go behind those that are on their way.
   [[gnu::cold, gnu::noinline]] void GiveAway(size_t ready_bytes);
-  bool puts_off() const { return congested_ || input_.has_put_off(); }
   // Of a request that is too large for one block: what has arrived whole.
   struct Aside {
     std::vector<Buffer> blocks;

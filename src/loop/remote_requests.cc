@@ -65,7 +65,8 @@ bool RemoteRequests::Send(Connection& connection, size_t shard, const Command& c
   request->write_copies = session.write_copies;
   request->encrypted = session.encrypted;
   request->ipv6 = session.ipv6;
-  request->reply_limit_bits = static_cast<uint8_t>(std::bit_width(session.reply_limit.bytes_max));
+  request->reply_limit_bits =
+      static_cast<uint8_t>(std::bit_width(session.reply_limit.BytesMaxFor(command.Has(kReadonly))));
   request->forward_round = session.forward_round;
   request->visit_round = is_leased_read ? Session::kLeasedReadRound : session.visit_round;
   request->wants_reply = session.reply_mode == ReplyMode::kOn;
@@ -250,6 +251,7 @@ void RemoteRequests::Answer(Connection& connection, uint32_t slot, std::string_v
   ReplyQueue& queue = connection.session().replies;
   if (reply.starts_with(kNotedReplyHead)) [[unlikely]]
     reply = FillWaits::TakeNote(connection, reply);
+  connection.remote_replies.Note(reply.size());
   if (&connection == long_command_->client()) [[unlikely]] {
     long_command_->KeepReply(slot, reply);
   } else if (!queue.Fill(slot, reply, &spare_slots_)) {

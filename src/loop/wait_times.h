@@ -56,7 +56,7 @@ class WaitTimes {
  private:
   struct Call {
     const Command* command;  // null: unknown
-    Argv argv;               // empty: they cannot be read any more
+    Argv argv;               // empty: they cannot be read
   };
 
   Call CallAt(const CommandBatch::Work& work, size_t index) const;

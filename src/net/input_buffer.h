@@ -45,6 +45,7 @@ class InputBuffer {
   // is put off any more.
   [[gnu::cold, gnu::noinline]] void PutOff(std::string_view bytes);
   bool has_put_off() const { return put_off_ != nullptr; }
+  size_t put_off_bytes() const { return put_off_ == nullptr ? 0 : put_off_->size_bytes; }
   // The next block of them joins bytes().
   [[gnu::cold, gnu::noinline]] void TakeBack();
   // The first n bytes in a block of their own: the one they lie in, if they are all that it has.
@@ -68,7 +69,6 @@ class InputBuffer {
     std::deque<Buffer> blocks;
     size_t size_bytes = 0;
   };
-  size_t put_off_bytes() const { return put_off_ == nullptr ? 0 : put_off_->size_bytes; }
 
   // What is borrowed gets a place of its own.
   void Keep(size_t wanted_bytes);

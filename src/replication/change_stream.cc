@@ -72,6 +72,7 @@ void ChangeStream::Add(std::string_view bytes) {
 void ChangeStream::Trim() {
   const uint64_t end = end_.load();
   const uint64_t wanted_bytes = wanted_bytes_.load();
+  backlog_.Set(blocks_.empty() ? 0 : std::min(end - blocks_.front().begin, wanted_bytes));
   while (blocks_.size() > 1 && end - blocks_[1].begin >= wanted_bytes) {
     const uint64_t behind_first = blocks_[1].begin;
     const bool is_read = std::any_of(readers_.begin(), readers_.end(), [=](const uint64_t* reader) {
@@ -108,6 +109,7 @@ void ChangeStream::Read(uint64_t* position, size_t bytes_max, Buffer* out) const
 void ChangeStream::Restart(uint64_t position) {
   const std::lock_guard lock(mutex_);
   TORC_CHECK(readers_.empty(), "nobody reads on in another history");
+  backlog_.Set(0);
   blocks_.clear();
   end_.store(position);
   selected_.reset();

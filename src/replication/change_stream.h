@@ -21,6 +21,7 @@
 
 #include "base/buffer.h"
 #include "base/ids.h"
+#include "base/memory.h"
 #include "persist/aof_encoder.h"
 
 namespace torc {
@@ -85,6 +86,7 @@ class ChangeStream {
   std::atomic<uint64_t> wanted_bytes_{uint64_t{1} << 20};
   mutable std::mutex mutex_;
   std::deque<Block> blocks_;  // guarded by mutex_, as all below
+  CountedClaim backlog_;  // the backlog counts against maxmemory, as in Redis; the surplus does not
   std::vector<const uint64_t*> readers_;
   std::optional<DbIndex> selected_;  // behind the end; nothing: the next changes must say it
 };

@@ -36,8 +36,6 @@ class ReplicaFeeder {
 
   // --- The shard's thread
   bool any() const { return !sessions_.empty(); }
-  // What is kept for slow replicas of any shard: it goes as they read.
-  size_t kept_bytes() const { return stream_ == nullptr ? 0 : stream_->surplus_bytes(); }
   // How many bytes of what it was sent a client has not taken.
   using UnreadBytes = std::function<size_t(const Session&)>;
   // Whether more may follow at once.

@@ -7,6 +7,14 @@
 
 namespace torc {
 
+// The last growth ends just beyond the limit, and not half as much again.
+[[gnu::noinline]] bool ReplyWriter::MayGrow(size_t bytes) const {
+  if (is_over_limit()) return false;
+  const size_t left_bytes = size_bytes_max_ - out_->size();
+  if (left_bytes < out_->size() / 2) out_->ReserveLast(left_bytes + bytes);
+  return true;
+}
+
 void ReplyWriter::Line(char type, std::string_view text) {
   if (!Takes(text.size() + 3)) return;
   char* at = out_->Reserve(text.size() + 3);

@@ -112,8 +112,9 @@ class ReplyWriter {
   bool Takes(size_t bytes) const {
     if (bytes <= out_->free_bytes()) [[likely]]
       return true;
-    return !is_over_limit();
+    return MayGrow(bytes);
   }
+  bool MayGrow(size_t bytes) const;
   template <size_t N>
   void Literal(const char (&text)[N]) {
     if (!Takes(N - 1)) return;

@@ -141,8 +141,18 @@ void Server::InfoClients(InfoWriter& out) {
 
 void Server::InfoMemory(InfoWriter& out) {
   size_t client_bytes = 0;
-  for (ShardLoop* loop : shard_loops_) client_bytes += loop->clients().counted_bytes();
+  size_t unread_bytes = 0;
+  for (ShardLoop* loop : shard_loops_) {
+    client_bytes += loop->clients().counted_bytes();
+    unread_bytes += loop->clients().unread_bytes();
+  }
   out.Field("mem_clients_normal", uint64_t{client_bytes});
+  out.Field("mem_clients_unread", uint64_t{unread_bytes});
+  const size_t limit_bytes = MemoryLimitBytes(engine_options_);
+  const bool has_share = limit_bytes != 0 && options_.clients_memory_max == 0;
+  out.Field("mem_clients_unread_share",
+            uint64_t{has_share ? OutputAccount::ShareBytes(limit_bytes) : 0});
+  out.Field("mem_aof_buffer", append_log_ == nullptr ? 0 : append_log_->waiting_bytes());
   replication_->WriteMemory(out);
   WriteResidentMemory(out, engine_options_.machine_memory_bytes);
 }

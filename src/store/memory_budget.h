@@ -2,11 +2,11 @@
 
 // What one shard's memory may be and what it is. With one shard both are the process's; several
 // share the limit through a ledger, and each knows what its lease still allows without asking.
+// Memory in transit (base/memory.h) is in none of these figures.
 
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <limits>
 
 #include "store/memory_ledger.h"
 
@@ -65,12 +65,8 @@ class MemoryBudget {
   }
   size_t limit_bytes() const { return limit_bytes_; }
   bool limited() const { return limit_bytes_ != 0; }
-  // Buffers of the log and of replicas: they empty by themselves and no eviction shrinks them, so
-  // they do not count.
-  void set_uncounted_bytes(size_t bytes) { uncounted_bytes_ = bytes; }
-  size_t uncounted_bytes() const { return uncounted_bytes_; }
-  // In a cluster an evicted key is freed when its group has agreed. Until then it does not count
-  // either, or more would go for the same room.
+  // In a cluster an evicted key is freed when its group has agreed. Until then it does not count,
+  // or more would go for the same room.
   void AddLeavingBytes(int64_t bytes) { leaving_bytes_ += bytes; }
   int64_t leaving_bytes() const { return leaving_bytes_; }
   int64_t staying_bytes() const { return own_bytes() - leaving_bytes_; }
@@ -89,7 +85,7 @@ class MemoryBudget {
                              wanted_bytes) -
         leaving_bytes_;
     const int64_t allowed =
-        ledger_ == nullptr ? static_cast<int64_t>(counted_limit_bytes()) : account_.leased_to;
+        ledger_ == nullptr ? static_cast<int64_t>(limit_bytes_) : account_.leased_to;
     return counted <= allowed ? 0 : static_cast<size_t>(counted - allowed);
   }
   // Whether the excess is more than a short stall of the disk tier may cost.
@@ -119,19 +115,14 @@ class MemoryBudget {
   }
 
  private:
-  size_t counted_limit_bytes() const {
-    const size_t room = std::numeric_limits<int64_t>::max() - uncounted_bytes_;
-    return (limit_bytes_ < room ? limit_bytes_ : room) + uncounted_bytes_;
-  }
   void TakeLease(size_t wanted_bytes) {
     if (ledger_ == nullptr || !limited()) return;
-    ledger_->Lease(&account_, counted_limit_bytes(), wanted_bytes);
+    ledger_->Lease(&account_, limit_bytes_, wanted_bytes);
   }
 
   MemoryLedger* ledger_ = nullptr;
   MemoryLedger::Account account_;
   size_t limit_bytes_ = 0;
-  size_t uncounted_bytes_ = 0;
   int64_t leaving_bytes_ = 0;
   uint64_t measured_turnover_ = 0;  // the meter's, at the last CorrectDrift that measured
 };

@@ -7,7 +7,7 @@ namespace torc {
 void MemoryLedger::Join(Account* account) {
   const std::lock_guard lock(mutex_);
   account->meter.CountThisThread();
-  if (accounts_.empty()) others_bytes_ = static_cast<int64_t>(AllocatedBytes());
+  if (accounts_.empty()) others_bytes_ = static_cast<int64_t>(CountedBytes());
   accounts_.push_back(account);
   others_bytes_ -= static_cast<int64_t>(account->meter.thread_bytes());
 }
@@ -30,14 +30,14 @@ void MemoryLedger::CountThisThread(Account* account) {
 
 void MemoryLedger::Recount() {
   const std::lock_guard lock(mutex_);
-  others_bytes_ = static_cast<int64_t>(AllocatedBytes()) - ThreadsBytes();
+  others_bytes_ = static_cast<int64_t>(CountedBytes()) - ThreadsBytes();
 }
 
 void MemoryLedger::CorrectDrift() {
   constexpr int64_t kErrorBytes = 1 << 20;
   const std::lock_guard lock(mutex_);
   const int64_t before = ThreadsBytes();
-  const auto allocated = static_cast<int64_t>(AllocatedBytes());
+  const auto allocated = static_cast<int64_t>(CountedBytes());
   const int64_t others = allocated - std::min(before, ThreadsBytes());
   if (others < others_bytes_ - kErrorBytes) others_bytes_ = others;
 }

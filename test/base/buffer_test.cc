@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <string>
 
+#include "base/memory.h"
 #include "base/rng.h"
 
 namespace torc {
@@ -128,6 +129,22 @@ TEST_CASE("random operations agree with a string") {
     REQUIRE(buffer.view() == model);
     REQUIRE(buffer.capacity() >= buffer.size());
   }
+}
+
+TEST_CASE(
+    "a buffer of many megabytes keeps its bytes as it grows, and is in transit until it goes") {
+  const size_t before_bytes = TransitBytes();
+  Buffer buffer;
+  std::string model;
+  for (char c = 'a'; c <= 'z'; ++c) {
+    const std::string piece(1'500'001, c);
+    buffer.Append(piece);
+    model += piece;
+  }
+  CHECK((buffer.view() == model));
+  CHECK(TransitBytes() == before_bytes + buffer.allocated_bytes());
+  buffer.Release();
+  CHECK(TransitBytes() == before_bytes);
 }
 
 }  // namespace

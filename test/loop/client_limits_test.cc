@@ -31,7 +31,7 @@ struct LimitsBench {
   SocketClients sockets;
   ServerOptions options;
   ClientTable clients;
-  ClientLimits limits{&shard.shard(), &options, &clients, &sockets};
+  ClientLimits limits{&shard.shard(), &options, &clients};
 };
 
 TEST_CASE("beyond the hard limit a client goes at once, beyond the soft one after a while") {

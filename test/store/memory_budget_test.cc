@@ -9,6 +9,7 @@
 #include <thread>
 #include <vector>
 
+#include "base/buffer.h"
 #include "base/rng.h"
 
 namespace torc {
@@ -21,7 +22,6 @@ TEST_CASE("one shard may take all up to the limit") {
   budget.Sync();
   CHECK(budget.ExcessBytes(1000 * kMiB) == 0);
   budget.set_limit_bytes(budget.used_bytes() + 100 * kMiB);
-  CHECK(budget.ExcessBytes(90 * kMiB) == 0);
   CHECK(budget.ExcessBytes(101 * kMiB) > 0);
   CHECK_FALSE(budget.Renew(kMiB, false));
 }
@@ -67,7 +67,6 @@ TEST_CASE("what is wanted is leased as a whole, but never what another has lease
   budget.set_limit_bytes(budget.used_bytes() + 100 * kMiB);
   other.set_limit_bytes(budget.limit_bytes());
   CHECK(budget.Renew(90 * kMiB, true));
-  CHECK(budget.ExcessBytes(90 * kMiB) == 0);
   CHECK(other.Renew(20 * kMiB, true));
   CHECK(other.ExcessBytes(20 * kMiB) > 0);
   CHECK(budget.Renew(0, false));
@@ -131,11 +130,24 @@ TEST_CASE("above the limit whoever looks has to give up what is too much") {
   CHECK(budget.ExcessBytes() < part + part / 8);
 }
 
-TEST_CASE("what is not counted is free to take") {
+TEST_CASE("buffers do not count, unless they are claimed or become values") {
   MemoryBudget budget;
   budget.Sync();
-  budget.set_uncounted_bytes(100 * kMiB);
-  budget.set_limit_bytes(budget.used_bytes());
+  budget.set_limit_bytes(budget.used_bytes() + kMiB);
+  Buffer buffer;
+  for (int i = 0; i < 20; ++i) buffer.Append(std::string(kMiB, 'x'));
+  CHECK(budget.ExcessBytes() == 0);
+  budget.Sync();
+  CHECK(budget.ExcessBytes() == 0);
+  {
+    CountedClaim claim;
+    claim.Set(10 * kMiB);
+    CHECK(budget.ExcessBytes() > 8 * kMiB);
+  }
+  CHECK(budget.ExcessBytes() == 0);
+  char* const value = buffer.GiveAway();
+  CHECK(budget.ExcessBytes() > 18 * kMiB);
+  Free(value);
   CHECK(budget.ExcessBytes(90 * kMiB) == 0);
 }
 

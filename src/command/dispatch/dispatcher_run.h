@@ -28,11 +28,11 @@ namespace torc {
 }
 
 // Calls the handler within its session's ReplyLimit. `reply_from` is where its reply begins.
+// The replies of one EXEC may take twice the limit together.
 [[gnu::always_inline]] inline void CallHandler(CommandContext& context, size_t first_arg,
                                                size_t reply_from) {
-  const size_t bytes_max = context.session.reply_limit.bytes_max;
-  if (bytes_max != 0) [[unlikely]]
-    context.reply.Limit(reply_from + bytes_max);
+  const size_t bytes_max = context.session.reply_limit.BytesMaxFor(context.command.Has(kReadonly));
+  if (bytes_max != 0) context.reply.Limit(std::min(reply_from, bytes_max) + bytes_max);
   context.command.handler(context, ArgCursor(context.argv, first_arg));
   if (bytes_max != 0 && context.reply.is_over_limit()) [[unlikely]]
     DropLargeReply(context.session, reply_from);

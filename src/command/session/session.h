@@ -70,6 +70,9 @@ struct ReplyLimit {
   size_t bytes_max = 0;  // 0: no limit
   bool closes = false;   // the client is disconnected instead of getting that error
   bool is_exceeded = false;
+  bool spares_writes = false;  // their replies may be all that is left of the data
+
+  size_t BytesMaxFor(bool only_reads) const { return only_reads || !spares_writes ? bytes_max : 0; }
 };
 
 // What a command that takes several turns keeps between them (Command::advance).

@@ -20,9 +20,9 @@ enum class WaitCause : uint8_t {
   kTier,         // its keys are read from disk, or others must be written there first
   kLongCommand,  // one that has yielded uses its keys
   // --- In a cluster
-  kLeader,     // its partition changes hands, or the cluster map is yet to come
-  kLock,       // a transaction or a hot key's lease has its keys
-  kMemory,     // the write window is full, or the node evicts
+  kLeader,  // its partition changes hands, or the cluster map is yet to come
+  kLock,    // a transaction or a hot key's lease has its keys
+  kMemory,  // the write window is full, or the node evicts; on any server, too many replies are unread
   kMessages,   // too many published messages are on their way to other nodes
   kCopies,     // other nodes have to confirm a read or a flush
   kMetadata,   // the lock on users, libraries and indexes, or a change of them that spreads

@@ -132,10 +132,10 @@ void MemorySection(InfoWriter& out, const Services& services) {
   out.Field("maxmemory_policy",
             NameOf(out.client() == nullptr ? services.eviction->options().policy
                                            : PolicyOfDatabase(services, out.client()->db)));
-  out.Field("mem_not_counted_for_evict", uint64_t{budget.uncounted_bytes()});
-  out.Field("mem_aof_buffer", uint64_t{budget.uncounted_bytes()});
+  out.Field("mem_not_counted_for_evict", uint64_t{used - std::min(used, allocator.counted_bytes)});
   if (services.process->replication == nullptr) {
-    Zeros(out, {"mem_replication_backlog", "mem_total_replication_buffers", "mem_clients_slaves"});
+    Zeros(out, {"mem_aof_buffer", "mem_replication_backlog", "mem_total_replication_buffers",
+                "mem_clients_slaves"});
   }
   Zeros(out, {"mem_cluster_links"});
   out.Field("mem_cluster_copies", Sum(services, [](const Keyspace& keyspace) {

@@ -99,6 +99,7 @@ void TakeFromInfo(const Services& services, MemoryFigures* figures) {
   };
   figures->allocator = LastAllocatorStats();
   figures->client_bytes = number("mem_clients_normal");
+  figures->log_bytes = number("mem_aof_buffer");
   figures->script_bytes = number("used_memory_scripts_eval");
   figures->function_bytes = number("used_memory_functions");
   figures->rss_bytes = std::max(number("used_memory_rss"), figures->allocator.resident_bytes);
@@ -111,7 +112,6 @@ MemoryFigures Figures(const CommandContext& context) {
   const CommandStats stats = TotalStats(services);
   figures.peak_bytes = stats.memory_peak_bytes;
   figures.startup_bytes = stats.memory_at_start_bytes;
-  figures.log_bytes = services.eviction->budget().uncounted_bytes();
   for (const Keyspace* keyspace : context.AllKeyspaces()) {
     figures.table_bytes += keyspace->usage().TableBytes();
     for (const DbIndex db : keyspace->NonEmptyDatabases()) {

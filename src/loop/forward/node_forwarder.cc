@@ -470,6 +470,7 @@ void NodeForwarder::Answer(const Call& call, std::string_view reply) {
 void NodeForwarder::SendAgain(const NodeLink::Outcome& outcome) {
   Call call = outcome.call;
   call.goes_to_nearest = false;
+  if (outcome.ends_round) ++call.client->forwarded.refusal_count;
   const bool blocks = call.use == NodeLink::Use::kBlocks;
   const int64_t away_ns = NowNs() - call.sent_ns;
   if (outcome.fate == NodeLink::Fate::kUnknown) {
@@ -506,11 +507,14 @@ void NodeForwarder::GiveUp(const Call& call) {
 }
 
 // A client's commands are retried in order, and only once all that it awaits are parked. Otherwise
-// two of them could take different links, and the later one could run first.
+// two of them could take different links, and the later one could run first. Clients that were refused
+// for their own sake come last: one that waits for a lock would have all behind it refused again.
 void NodeForwarder::RetryParked(Retry which) {
   has_urgent_ = false;
   std::deque<Parked> all = std::exchange(parked_, {});
   std::ranges::sort(all, IsSentBefore, &Parked::call);
+  std::ranges::stable_sort(
+      all, {}, [](const Parked& parked) { return parked.call.client->forwarded.refusal_count; });
   const Connection* client = nullptr;
   bool are_all_back = false;
   bool is_due = false;
@@ -551,6 +555,7 @@ void NodeForwarder::Finish(const Call& call, std::string_view reply) {
   if (--calls.awaited == 0) {
     calls.read_slots.clear();
     calls.slot_bits = 0;
+    calls.refusal_count = 0;
   }
   NoteForwards(connection);
   parts_.remote->Answer(connection, call.reply_slot, call.wants_reply ? reply : std::string_view());

@@ -205,12 +205,13 @@ bool NodeLink::Next(Outcome* outcome) {
       input_.Consume(std::exchange(reply_bytes_, 0));
       continue;
     }
-    settling_ |= first.refused;
+    const bool ends_round = first.refused && !std::exchange(settling_, true);
     drops_first_ = true;
     *outcome = {.call = first.call,
                 .fate = first.refused ? Fate::kNotRun : Fate::kAnswered,
                 .command = commands_.view().substr(0, first.size_bytes),
-                .reply = reply};
+                .reply = reply,
+                .ends_round = ends_round};
     return true;
   }
   if (scanner_.broken()) End("its reply is not valid RESP");

@@ -71,6 +71,7 @@ class NodeLink final : private StreamHandler {
     Fate fate;
     std::string_view command;  // as it was sent
     std::string_view reply;
+    bool ends_round = false;  // it was the first to be refused, and the later ones are for its sake
   };
   struct Target {
     std::string node;  // the node's name

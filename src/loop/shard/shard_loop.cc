@@ -115,7 +115,8 @@ ShardLoop::ShardLoop(EventLoop* loop, Shard* shard, const ServerOptions* options
     : loop_(loop),
       shard_(shard),
       options_(options),
-      limits_(shard, options, &clients_, this),
+      limits_(shard, options, &clients_),
+      output_(loop, shard, options, &clients_, this),
       tick_(loop, &shard->clock(), &options->hz, [this] { OnTick(); }),
       deadline_timer_(loop, &shard->clock()),
       transaction_timer_(loop, &shard->clock()),
@@ -254,8 +255,10 @@ void ShardLoop::BeginTurn() {
 // It ends early wherever a script turns out to be slow, whose changes must not be handed over in part.
 void ShardLoop::EndTurn() {
   if (has_slow_script()) return;
+  if (output_.EndTurn()) WakeParked({WaitCause::kMemory});
   if (groups_ != nullptr) {
     order_.EndTurn();
+    groups_->calls().coordinator().HoldLargeReads(output_.is_spent());
     groups_->calls().Work();
     groups_->Drive();
     // What that commits is applied and answered at once: another turn would cost a system call.
@@ -329,6 +332,7 @@ void ShardLoop::CollectOutput() {
 
 void ShardLoop::ExecuteReady() {
   for (Connection* connection : ready_) connection->queued = false;
+  output_.BeginTurn();
   const bool is_sliced =
       groups_ != nullptr && !serves_busy() &&
       slices_.Apply(shard_->keyspace().stats().changes, shard_->clock().MonoNs());
@@ -389,7 +393,7 @@ size_t ShardLoop::RunCommands(const Work& work) {
     if (checks_order && !order_.Admits(work, run_count() - 1, prepared)) return run_count() - 1;
     NoteExecuting({argv.data(), argv.size()});
     // A plain command changes no limit.
-    if (!is_calm) limits_.LimitReplies(*work.connection);
+    if (!is_calm) limits_.LimitReplies(*work.connection, output_.allowed_bytes());
     is_calm = prepared.is_plain && (is_calm || dispatcher.IsCalm(session));
     const Outcome outcome = is_calm
                                 ? dispatcher.ExecuteAs<true>(session, argv, prepared, shard_->now())
@@ -414,7 +418,12 @@ size_t ShardLoop::RunCommands(const Work& work) {
     if (session.close_after_reply) return run_count();
     const bool is_enough = session.replies.bytes().size() > replies_bytes_max ||
                            dispatcher.command_began_ns() > end_ns;
-    if (is_enough && run_count() < work.command_count) {
+    const bool may_add_much =
+        is_enough || (outcome == Outcome::kAway && prepared.command != nullptr &&
+                      prepared.command->Has(kReadonly));
+    const bool is_ahead = may_add_much && output_.IsAhead(*work.connection);
+    if (is_ahead) work.connection->waiting = Waiting::kReplies;
+    if ((is_enough || is_ahead) && run_count() < work.command_count) {
       batch_.current().has_more = true;
       return run_count();
     }
@@ -423,6 +432,12 @@ size_t ShardLoop::RunCommands(const Work& work) {
 }
 
 size_t ShardLoop::RunWork(const Work& work) {
+  if (output_.is_spent() && !serves_busy() &&
+      OutputAccount::HoldsBack(*work.connection, {batch_.prepared(work), work.command_count}))
+      [[unlikely]] {
+    parked_.Park(work.connection, WaitCause::kMemory);
+    return 0;
+  }
   const bool has_put_aside = work.command_count > 0 && work.connection->has_put_aside();
   Buffer* const block = CommandBatch::BlockOf(work);
   if (!has_put_aside && block == nullptr) [[likely]]
@@ -458,6 +473,10 @@ void ShardLoop::ExecuteCurrent() {
     FillWaits::TakeBackReply(connection, run == work.command_count ? work.wire_bytes : 0);
   if (groups_ != nullptr) held_.HoldForGroups(work);
   wait_times_.EndRun(work, run);
+  // A value that has kept its request's block must not count twice either.
+  if (std::max(session.replies.bytes().size(), connection.counted_bytes) >= ReplyQueue::kLargeBytes)
+      [[unlikely]]
+    output_.NoteLargeOutput(connection);
   if (run < work.command_count || session.blocked != nullptr ||
       (groups_ != nullptr && run > 0 &&
        (IsCoordinated(session) || connection.forwarded.tried != nullptr))) {
@@ -508,8 +527,10 @@ void ShardLoop::Finish(const Work& work) {
     return SeeOff(connection);
   if (limits_.IsOverOutput(connection)) return Close(&connection);
   if (!held_.Watch(connection)) return Close(&connection);
-  if (!connection.parser().idle()) [[unlikely]]
+  if (!connection.parser().idle()) [[unlikely]] {
+    limits_.JudgeRequest(connection);
     connection.PutAside();
+  }
   // Under a limit room is made first: see ClientLimits::MakeRoomFor.
   const bool limited = shard_->eviction().limited();
   connection.input().Settle(limited ? 0 : connection.parser().wanted_bytes());

@@ -32,6 +32,7 @@
 #include "loop/long_command.h"
 #include "loop/loop_stats.h"
 #include "loop/order/write_order.h"
+#include "loop/output_account.h"
 #include "loop/parked_clients.h"
 #include "loop/remote_requests.h"
 #include "loop/reply_sender.h"
@@ -192,6 +193,7 @@ class ShardLoop final : public ConnectionOwner, public BusyHost {
   const ServerOptions* options_;
   ClientTable clients_;
   ClientLimits limits_;
+  OutputAccount output_;
   TickTimer tick_;
   DeadlineTimer deadline_timer_;
   DeadlineTimer transaction_timer_;

@@ -25,6 +25,7 @@ void ShardLoop::Join(ShardPool* group) {
   });
   std::vector<const ClientTable*> tables;
   for (const ShardLoop* loop : group->loops) tables.push_back(&loop->clients_);
+  output_.Share(tables);
   limits_.Share(std::move(tables));
 }
 
@@ -55,6 +56,7 @@ void ShardLoop::Part() {
   shard_->ShareMemory(nullptr);  // a loop that never ran has not said so
   remote_.Part();
   limits_.Share({});
+  output_.Share({&clients_});
   pool_ = nullptr;
 }
 

@@ -19,14 +19,14 @@ void ShardLoop::OnTick() {
     if (!waits) ReplySender::ReleaseKept(connection.session());
     if (!waits) connection.ShrinkGateway(0);
     clients_.Count(&connection);
+    connection.LookAtTraffic(shard_->now().value());
     if (!limits_.IsOverTime(connection, waits) && !limits_.IsOverOutput(connection)) return;
     connection.Kill();
     connection.session().close_after_reply = true;
     Ready(&connection);
   });
   limits_.LimitAll();
-  shard_->eviction().budget().set_uncounted_bytes(log_.waiting_bytes() +
-                                                  replication_.feeder().kept_bytes());
+  output_.Refresh();
   const bool second_over = stats_.SampleIsDue(begin_ns);
   if (second_over) {
     // No command stays parked for longer without being judged again.

@@ -139,13 +139,11 @@ void ShardUpkeep::EveryTick() {
   capacity_at_ = now + kCapacityUs;
   const Eviction& eviction = *state_->services().eviction;
   const size_t limit = eviction.budget().limit_bytes();
-  const size_t used = eviction.budget().meter().MeasureProcess();
-  const auto news =
-      capacity_.Look({.data_bytes_max = ClusterCapacity(state_->map(), limit),
-                      .node_bytes_max = limit,
-                      .node_bytes = used - std::min(used, eviction.budget().uncounted_bytes()),
-                      .copies = state_->map().copies,
-                      .may_evict = eviction.may_make_room()});
+  const auto news = capacity_.Look({.data_bytes_max = ClusterCapacity(state_->map(), limit),
+                                    .node_bytes_max = limit,
+                                    .node_bytes = eviction.budget().meter().MeasureProcess(),
+                                    .copies = state_->map().copies,
+                                    .may_evict = eviction.may_make_room()});
   if (!news.has_value()) return;
   Log(news->is_warning ? LogLevel::kWarning : LogLevel::kNotice, "Cluster: %s", news->text.c_str());
 }

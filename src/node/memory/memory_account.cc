@@ -42,6 +42,7 @@ void MemoryAccount::Settle(int64_t growth_bytes) {
 MemoryAccount::Verdict MemoryAccount::Look(const Figures& figures, MonoUs now) {
   constexpr int64_t kPatienceUs = 1'000'000;
   constexpr int64_t kStallUs = 100'000;
+  constexpr int64_t kBytesPerWrittenMax = 8;
   const int64_t limit = figures.limit_bytes;
   int64_t rest =
       std::max<int64_t>(figures.used_bytes - figures.data_bytes - figures.transit_bytes, 0);
@@ -49,6 +50,7 @@ MemoryAccount::Verdict MemoryAccount::Look(const Figures& figures, MonoUs now) {
   const int64_t usual = std::min({rest, least_rest_[0], least_rest_[1]});
   if (rest > limit) rest = usual;
   const int64_t overhead = Overhead(rest, figures.moves, now);
+  rest = std::min(rest, overhead + kBytesPerWrittenMax * figures.written_bytes);
   const int64_t data = figures.data_bytes - std::min(figures.stale_bytes, figures.data_bytes);
   // A moving partition is briefly in memory twice, which is no reason to evict keys.
   const int64_t counted = data + std::max(overhead, rest - (figures.moves ? limit / 6 : 0));

@@ -6,10 +6,11 @@
 //   0                          97 %                          100 %
 //
 // Overhead is long-lived memory other than keys: tables, replicas, clients. It is measured as the
-// minimum of the last seconds, so a burst evicts no key. Keys are evicted to keep keys plus
-// overhead below the 97 % mark, or lower if the reserve for writes in flight needs more than the
-// rest. Log tails get what the reserve leaves, and are truncated before a key is evicted for them.
-// Near maxmemory writers wait. After a quarter of a second keys also make room for logs that cannot be
+// minimum of the last seconds, so a burst evicts no key; one that recent writes cannot explain is
+// ignored altogether, as are buffers (base/memory.h). Keys are evicted to keep keys plus overhead
+// below the 97 % mark, or lower if the reserve for writes in flight needs more than the rest. Log
+// tails get what the reserve leaves, and are truncated before a key is evicted for them. Near
+// maxmemory writers wait. After a quarter of a second keys also make room for logs that cannot be
 // truncated. Writers are refused once waiting has not helped for a second, or for up to ten while
 // partitions lack a leader or are being copied.
 //
@@ -40,6 +41,7 @@ class MemoryAccount {
     int64_t stale_bytes = 0;     // part of data_bytes: copies that are dropped or lagging
     int64_t transit_bytes = 0;   // entries kept for other nodes, or not yet applied
     int64_t backlog_bytes = 0;   // part of transit_bytes: entries not yet applied
+    int64_t written_bytes = 0;   // to the logs, in the last one or two seconds
     bool moves = false;          // partitions are being sent or received
     bool is_current = true;      // the shards have applied all they were sent up to the last Look
     bool lacks_leaders = false;  // some partitions here have nobody who could evict from them

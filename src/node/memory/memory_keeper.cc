@@ -248,6 +248,7 @@ MemoryAccount::Figures MemoryKeeper::Measure(int64_t used_bytes, int64_t log_byt
       .used_bytes = used_bytes,
       .data_bytes = static_cast<int64_t>(parts_.shared_state->data_bytes.load()),
       .stale_bytes = static_cast<int64_t>(parts_.shared_state->garbage_bytes.load()),
+      .written_bytes = written_bytes_[0] + written_bytes_[1],
       .moves = now < moves_until_};
   int64_t backlog_bytes = 0;
   for (size_t i = 0; i < shards_.size(); ++i) {
@@ -342,6 +343,12 @@ void MemoryKeeper::OnDiskExcess(NodeId from, uint64_t excess_bytes, MonoUs now) 
   tier->set_ration_bytes(static_cast<uint64_t>(disk_limits_.LowestBytes()));
 }
 
+void MemoryKeeper::AgeWrites(MonoUs now) {
+  if (now < second_ends_at_) return;
+  second_ends_at_ = now + 1'000'000;
+  written_bytes_ = {0, written_bytes_[0]};
+}
+
 bool MemoryKeeper::Look(bool may_cut, MonoUs now) {
   const auto limit = static_cast<int64_t>(parts_.settings->memory_limit_bytes);
   const bool is_step = limit != 0 && appended_bytes_ >= MemoryAccount::StepBytes(limit);
@@ -356,13 +363,13 @@ bool MemoryKeeper::Look(bool may_cut, MonoUs now) {
   // Else it would count as writes in flight, and keys would be evicted to keep that much free.
   if (SnapshotTakesMemory() && !IsPlanted(DriverBug::kSnapshotTakenForBurst)) NoteMove(now);
   const AllocatorStats memory = limit == 0 ? AllocatorStats() : parts_.read_memory();
-  const auto used = static_cast<int64_t>(memory.allocated_bytes);
+  const auto used = static_cast<int64_t>(memory.counted_bytes);
   const int64_t log_bytes = LimitLogs(used, may_cut, now);
   const bool rations = limit != 0 && parts_.settings->may_evict;
   MemoryAccount::Verdict verdict;
   if (rations) {
     // Measure again: the logs may be shorter now.
-    const auto used_now = static_cast<int64_t>(parts_.read_memory().allocated_bytes);
+    const auto used_now = static_cast<int64_t>(parts_.read_memory().counted_bytes);
     verdict = account_.Look(Measure(used_now, log_bytes, now), now);
   } else {
     account_ = {};
@@ -383,6 +390,7 @@ bool MemoryKeeper::Look(bool may_cut, MonoUs now) {
     was_written_ = false;
   }
   if (is_time) {
+    AgeWrites(now);
     LookAtDisk(now);
     tell_at_ = now + (holds_ ? kHoldingTellUs : kTellUs);
     for (Shard& shard : shards_) shard.awaited_bytes = shard.posted_bytes;

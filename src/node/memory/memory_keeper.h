@@ -4,6 +4,7 @@
 // tells leaders how much room their keys have here (shared_eviction.h), and makes writers wait
 // (write_window.h). It checks ten times a second, and after each MemoryAccount::StepBytes appended.
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -46,7 +47,10 @@ class MemoryKeeper {
   // All parts must outlive it.
   explicit MemoryKeeper(Parts parts) : parts_(std::move(parts)), shards_(parts_.shards.size()) {}
 
-  void NoteAppended(size_t bytes) { appended_bytes_ += static_cast<int64_t>(bytes); }
+  void NoteAppended(size_t bytes) {
+    appended_bytes_ += static_cast<int64_t>(bytes);
+    written_bytes_[0] += static_cast<int64_t>(bytes);
+  }
   // Whether a shard that has appended so much must wait for the next Look.
   bool IsStep(size_t shard_bytes) const {
     const auto limit = static_cast<int64_t>(parts_.settings->memory_limit_bytes);
@@ -118,6 +122,7 @@ class MemoryKeeper {
   // Whether entries pile up because the disk tier is slow. Not if it has stopped: one node's disk must
   // not end the writes of all.
   bool IsTierBehind(int64_t limit_bytes, MonoUs now);
+  void AgeWrites(MonoUs now);
   void LookAtDisk(MonoUs now);
   std::map<NodeId, Holding> HoldingsByLeader() const;
   MemoryAccount::Figures Measure(int64_t used_bytes, int64_t log_bytes, MonoUs now) const;
@@ -129,7 +134,9 @@ class MemoryKeeper {
   MemoryAccount account_;
   std::vector<Shard> shards_;
   std::map<NodeId, Peer> peers_;
-  int64_t appended_bytes_ = 0;  // since the last look
+  int64_t appended_bytes_ = 0;              // since the last look
+  std::array<int64_t, 2> written_bytes_{};  // in this second and the previous
+  MonoUs second_ends_at_{INT64_MIN};
   int64_t free_bytes_ = INT64_MAX;
   MonoUs tell_at_{INT64_MIN};
   MonoUs due_at_{INT64_MAX};

@@ -18,7 +18,7 @@ std::optional<int64_t> PoolLimits::UnpromisedBytes() const {
     if (above > 0 && PolicyOf(pool) != EvictionPolicy::kNoEviction) lent_bytes += above;
   }
   if (promised_bytes == 0) return std::nullopt;
-  return static_cast<int64_t>(budget_->limit_bytes() + budget_->uncounted_bytes()) -
+  return static_cast<int64_t>(budget_->limit_bytes()) -
          static_cast<int64_t>(budget_->used_bytes()) + lent_bytes - promised_bytes;
 }
 

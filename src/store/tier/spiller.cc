@@ -105,8 +105,7 @@ bool Spiller::RefusesWrites() {
     return false;
   const MemoryBudget& budget = eviction_->budget();
   const auto is_full = [&] {
-    return budget.used_bytes() + static_cast<size_t>(excess_bytes) >
-           budget.limit_bytes() + budget.uncounted_bytes();
+    return budget.used_bytes() + static_cast<size_t>(excess_bytes) > budget.limit_bytes();
   };
   int evictions = 0;
   for (; evictions < kEvictionsMax && is_full(); ++evictions) {
@@ -121,7 +120,7 @@ bool Spiller::IsCrowdedOut() const {
   const size_t limit = budget.limit_bytes();
   return eviction_->may_evict() &&
          eviction_->Weigh() * tier_->shared().shard_count() < limit / kKeysShare &&
-         budget.used_bytes() + limit / 128 > limit + budget.uncounted_bytes();
+         budget.used_bytes() + limit / 128 > limit;
 }
 
 // A short stall costs memory, not time.
@@ -145,9 +144,8 @@ void Spiller::Relieve(const SampledKey& newest) {
   least_bytes_ = std::min(least_bytes_, bytes);
   if (bytes < least_bytes_ + kStepBytes && ++call_count_ < kCallsMax && !is_overwhelmed_) return;
   const MemoryBudget& budget = eviction_->budget();
-  const size_t limit =
-      budget.limited() ? budget.limit_bytes() + budget.uncounted_bytes() : memory_limit_bytes_;
-  const size_t used = limit == 0 ? 0 : AllocatedBytes();
+  const size_t limit = budget.limited() ? budget.limit_bytes() : memory_limit_bytes_;
+  const size_t used = limit == 0 ? 0 : CountedBytes();
   is_overwhelmed_ = false;
   is_pressed_ = used > limit - limit / 64;
   // Other keyspaces do their share of what is too much.

@@ -18,7 +18,8 @@ class FullNode {
   }
   int64_t Demand(int64_t wanted_bytes) { return account_.Demand(wanted_bytes, now_); }
 
-  MemoryAccount::Figures figures{.limit_bytes = 1000 * kMb, .data_bytes = 950 * kMb};
+  MemoryAccount::Figures figures{
+      .limit_bytes = 1000 * kMb, .data_bytes = 950 * kMb, .written_bytes = 200 * kMb};
   int64_t other_bytes = 20 * kMb;
 
  private:
@@ -60,6 +61,17 @@ TEST_CASE("a burst of other memory costs no key, and one that lasts does") {
   CHECK(node.Look().room_bytes == 0);
   node.Look(2000);
   CHECK(node.Look(2000).room_bytes == -25 * kMb);
+}
+
+TEST_CASE("bursts that only readers cause cost no key, however large and often they come") {
+  FullNode node;
+  node.figures.written_bytes = 0;
+  for (int i = 0; i < 40; ++i) {
+    node.other_bytes = (i % 2 == 0 ? 220 : 20) * kMb;
+    const auto verdict = node.Look();
+    REQUIRE(verdict.room_bytes == 0);
+    REQUIRE_FALSE(verdict.holds_writers);
+  }
 }
 
 TEST_CASE("keys that a move has freed, but that were still counted, cost no other keys") {

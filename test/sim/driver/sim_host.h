@@ -47,7 +47,7 @@ class SimHost final : public DriverHost, public Clock, public Entropy {
   MonoUs Mono() override { return world_->machines[machine_].clock.Mono(world_->now()); }
   UnixMs Wall() override { return world_->machines[machine_].clock.Wall(world_->now()); }
   std::string BootId() override { return std::to_string(world_->machines[machine_].boot + 1); }
-  AllocatorStats ReadMemory() override { return {.allocated_bytes = used_bytes_()}; }
+  AllocatorStats ReadMemory() override { return {.counted_bytes = used_bytes_()}; }
   std::unique_ptr<WorkQueue> NewQueue(bool is_awaited) override;
   StatusOr<std::unique_ptr<NodeFolder>> OpenFolder(Disk* disk, const std::string& path) override;
   // Nobody answers in time, which is no objection.
