@@ -13,7 +13,6 @@ LoadModel::LoadModel(const PlacementTable& table, std::vector<LoadedNode> nodes,
       partitions_(std::move(partitions)),
       copies_(static_cast<size_t>(table.copies())),
       witnesses_(table.witnesses()),
-      cells_(table.cells()),
       sums_(nodes_.size()) {
   TORC_CHECK(std::ssize(partitions_) == table.partition_count(), "each partition has a load");
   for (size_t i = 0; i < nodes_.size(); ++i) {
@@ -82,7 +81,7 @@ double LoadModel::Full(size_t node, double more_bytes) const {
 }
 
 bool LoadModel::MayReplace(size_t partition, size_t from, size_t to) const {
-  if (!cells_.empty() || nodes_[from].lead_priority != nodes_[to].lead_priority) return false;
+  if (nodes_[from].lead_priority != nodes_[to].lead_priority) return false;
   const auto objects = [&](size_t member) {
     return member == to ||
            (nodes_[member].zone == nodes_[to].zone && nodes_[from].zone != nodes_[to].zone);
@@ -119,7 +118,6 @@ PlacementTable LoadModel::Table() const {
   PlacementTable table(static_cast<int>(partitions_.size()), static_cast<int>(copies_),
                        std::move(ids));
   table.set_witnesses(witnesses_);
-  table.set_cells(cells_);
   return table;
 }
 

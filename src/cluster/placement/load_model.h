@@ -100,7 +100,6 @@ class LoadModel {
   size_t copies_;
   std::vector<size_t> owners_;
   std::vector<NodeId> witnesses_;
-  std::vector<std::vector<NodeId>> cells_;
   std::vector<Sums> sums_;  // by node
   double mean_busy_ = 0;
   double mean_full_ = 0;

@@ -6,7 +6,6 @@
 #include "base/check.h"
 #include "base/key_slot.h"
 #include "base/text.h"
-#include "cluster/placement/placement_cells.h"
 #include "cluster/placement/placement_copies.h"
 #include "cluster/placement/placement_draft.h"
 #include "cluster/placement/placement_primaries.h"
@@ -116,156 +115,44 @@ class Planner {
         owners_(static_cast<size_t>(policy.partition_count) * static_cast<size_t>(copies_)) {}
 
   PlacementTable Plan() {
-    std::vector<std::vector<NodeId>> named_cells;
-    if (policy_.mode == PlacementMode::kCells) {
-      const std::vector<Cell> cells = FormCells(participants_.members(), copies_, PreviousCells());
-      const std::vector<std::vector<int>> partitions = DealToCells(cells);
-      for (size_t i = 0; i < cells.size(); ++i) PlaceGroup(cells[i], partitions[i]);
-      named_cells = Named(cells);
-    } else {
-      Cell everyone;
-      for (int node = 0; node < participants_.count(); ++node) everyone.push_back(node);
-      std::vector<int> all;
-      all.reserve(static_cast<size_t>(policy_.partition_count));
-      for (int p = 0; p < policy_.partition_count; ++p) all.push_back(p);
-      PlaceGroup(everyone, all);
-    }
-    PlacementTable table(policy_.partition_count, copies_, std::move(owners_));
-    table.set_cells(std::move(named_cells));
-    return table;
-  }
-
- private:
-  Ring::Position PlaceOf(int partition) const {
-    return Ring::PositionOf(partition, policy_.partition_count);
-  }
-
-  std::vector<Cell> PreviousCells() const {
-    std::vector<Cell> cells;
-    if (previous_ == nullptr) return cells;
-    for (const std::vector<NodeId>& named : previous_->cells()) {
-      Cell cell;
-      for (const NodeId id : named) {
-        if (const int node = participants_.IndexOf(id); node != kVacant) cell.push_back(node);
-      }
-      cells.push_back(std::move(cell));
-    }
-    return cells;
-  }
-
-  std::vector<std::vector<NodeId>> Named(const std::vector<Cell>& cells) const {
-    std::vector<std::vector<NodeId>> named;
-    for (const Cell& cell : cells) {
-      std::vector<NodeId>& ids = named.emplace_back();
-      for (const int node : cell) ids.push_back(participants_.id(node));
-    }
-    return named;
-  }
-
-  // Assigns partitions to cells. This is the placement problem with one copy and cells as nodes.
-  std::vector<std::vector<int>> DealToCells(const std::vector<Cell>& cells) const {
-    std::vector<double> weights;
-    double weight_sum = 0;
+    const std::span<const ShareNode> members = participants_.members();
     std::vector<RingMember> ring_members;
-    std::vector<int> cell_of(static_cast<size_t>(participants_.count()), 0);
-    for (size_t i = 0; i < cells.size(); ++i) {
-      weights.push_back(CellWeight(participants_.members(), cells[i], copies_));
-      weight_sum += weights.back();
-      ring_members.push_back({participants_.id(cells[i][0]), 1});
-      for (const int node : cells[i]) cell_of[static_cast<size_t>(node)] = static_cast<int>(i);
-    }
-    std::vector<DraftNode> draft_nodes;
-    for (size_t i = 0; i < cells.size(); ++i) {
-      const double share = policy_.partition_count * weights[i] / weight_sum;
-      draft_nodes.push_back({static_cast<int>(i), share});
-    }
-    PlacementDraft draft(std::move(draft_nodes), policy_.partition_count, 1, 1);
-    std::vector<Ring::Position> places;
-    places.reserve(static_cast<size_t>(policy_.partition_count));
-    for (int p = 0; p < policy_.partition_count; ++p) places.push_back(PlaceOf(p));
-    if (previous_ != nullptr) {
-      for (int p = 0; p < policy_.partition_count; ++p) {
-        const int cell = MostCommonCell(p, cell_of);
-        if (cell != kVacant) draft.Replace(p, kVacant, cell);
-      }
-    }
-    draft.MarkHeld();
-    const Ring ring(ring_members, TokenBudget(cells.size()), policy_.salt);
-    CopyBalancer balancer(ring, places, quantum_, &draft);
-    balancer.Fill();
-    balancer.Rebalance();
-    std::vector<std::vector<int>> partitions(cells.size());
-    for (int p = 0; p < policy_.partition_count; ++p) {
-      partitions[static_cast<size_t>(draft.owners(p)[0])].push_back(p);
-    }
-    return partitions;
-  }
-
-  // Returns the cell that has most of the partition's previous owners (the first, on a tie), or
-  // kVacant.
-  int MostCommonCell(int partition, const std::vector<int>& cell_of) const {
-    std::vector<int> cells;
-    for (const NodeId id : previous_->owners(PartitionId(static_cast<uint16_t>(partition)))) {
-      const int node = participants_.IndexOf(id);
-      if (node != kVacant) cells.push_back(cell_of[static_cast<size_t>(node)]);
-    }
-    int best = kVacant;
-    std::ptrdiff_t best_count = 0;
-    for (const int cell : cells) {
-      const auto count = std::count(cells.begin(), cells.end(), cell);
-      if (count > best_count) {
-        best = cell;
-        best_count = count;
-      }
-    }
-    return best;
-  }
-
-  // Places `partitions` on `group` and writes their owners.
-  void PlaceGroup(const Cell& group, const std::vector<int>& partitions) {
-    std::vector<ShareNode> members;
-    std::vector<RingMember> ring_members;
-    for (const int node : group) {
-      members.push_back(participants_.member(node));
+    ring_members.reserve(members.size());
+    for (int node = 0; node < participants_.count(); ++node)
       ring_members.push_back({participants_.id(node), participants_.member(node).weight});
-    }
-    const auto size = static_cast<int>(partitions.size());
+    const int size = policy_.partition_count;
     const int zone_copies_max = ZoneCopiesMax(members, copies_);
     const std::vector<double> shares = FairShares(members, copies_, zone_copies_max, size);
     std::vector<DraftNode> nodes;
+    nodes.reserve(members.size());
     for (size_t i = 0; i < members.size(); ++i) nodes.push_back({members[i].zone, shares[i]});
     PlacementDraft draft(std::move(nodes), size, copies_, zone_copies_max);
     std::vector<Ring::Position> places;
-    places.reserve(partitions.size());
-    for (const int p : partitions) places.push_back(PlaceOf(p));
-    std::vector<int> primary(partitions.size(), kVacant);
-    if (previous_ != nullptr) Keep(group, partitions, &draft, &primary);
+    places.reserve(static_cast<size_t>(size));
+    for (int p = 0; p < size; ++p) places.push_back(Ring::PositionOf(p, size));
+    std::vector<int> primary(places.size(), kVacant);
+    if (previous_ != nullptr) Keep(&draft, &primary);
     draft.MarkHeld();
 
-    const Ring ring(ring_members, TokenBudget(group.size()), policy_.salt);
+    const Ring ring(ring_members, TokenBudget(members.size()), policy_.salt);
     CopyBalancer copies(ring, places, quantum_, &draft);
     copies.Fill();
     copies.Rebalance();
-    PrimaryBalancer(ring, places, quantum_, draft, &primary).Run(RunsWanted(group.size()));
-    for (int i = 0; i < size; ++i) {
-      Write(ring, places[static_cast<size_t>(i)], draft.owners(i), primary[static_cast<size_t>(i)],
-            group, partitions[static_cast<size_t>(i)]);
-    }
+    PrimaryBalancer(ring, places, quantum_, draft, &primary).Run(RunsWanted(members.size()));
+    for (int p = 0; p < size; ++p)
+      Write(ring, places[static_cast<size_t>(p)], draft.owners(p), primary[static_cast<size_t>(p)],
+            p);
+    return {size, copies_, std::move(owners_)};
   }
 
+ private:
   // Copies the previous table's owners into the draft, as far as they can stay.
-  void Keep(const Cell& group, const std::vector<int>& partitions, PlacementDraft* draft,
-            std::vector<int>* primary) const {
-    std::vector<int> local(static_cast<size_t>(participants_.count()), kVacant);
-    for (size_t i = 0; i < group.size(); ++i) {
-      local[static_cast<size_t>(group[i])] = static_cast<int>(i);
-    }
-    for (size_t i = 0; i < partitions.size(); ++i) {
+  void Keep(PlacementDraft* draft, std::vector<int>* primary) const {
+    for (size_t i = 0; i < primary->size(); ++i) {
       const auto position = static_cast<int>(i);
       bool first = true;
-      for (const NodeId id : previous_->owners(PartitionId(static_cast<uint16_t>(partitions[i])))) {
-        const int member = participants_.IndexOf(id);
-        const int node = member == kVacant ? kVacant : local[static_cast<size_t>(member)];
+      for (const NodeId id : previous_->owners(PartitionId(static_cast<uint16_t>(i)))) {
+        const int node = participants_.IndexOf(id);
         const bool leads = std::exchange(first, false);
         if (node == kVacant || draft->owners(position)[0] != kVacant) continue;
         if (!draft->Fits(position, node, kVacant)) continue;
@@ -277,7 +164,7 @@ class Planner {
 
   // Writes a partition's owners: the primary, then the others in ring order.
   void Write(const Ring& ring, Ring::Position place, std::span<const int> owners, int primary,
-             const Cell& group, int partition) {
+             int partition) {
     std::vector<int> order = {primary};
     ring.Clockwise(place, [&](int node) {
       const bool owns = std::find(owners.begin(), owners.end(), node) != owners.end();
@@ -289,7 +176,7 @@ class Planner {
     TORC_CHECK(order.size() == owners.size(), "every owner has a token");
     for (size_t k = 0; k < order.size(); ++k) {
       owners_[static_cast<size_t>(partition) * static_cast<size_t>(copies_) + k] =
-          participants_.id(group[static_cast<size_t>(order[k])]);
+          participants_.id(order[k]);
     }
   }
 

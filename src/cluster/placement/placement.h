@@ -2,16 +2,14 @@
 
 // Placement: which nodes own which partition, as an explicit table computed from the nodes, a
 // policy and the previous table. The ring proposes owners (ring.h), fair shares and load caps
-// balance them (placement_shares.h, placement_copies.h, placement_primaries.h), and in cells mode
-// nodes are first grouped (placement_cells.h). The same inputs give the same table on every
-// machine; the topology log records the result.
+// balance them (placement_shares.h, placement_copies.h, placement_primaries.h). The same inputs
+// give the same table on every machine; the topology log records the result.
 //
 // Invariants of a table, whatever the inputs:
 //   - a partition has min(copies, nodes of weight > 0) distinct owners; the first is its primary;
 //   - no zone has more copies of a partition than necessary: one, if there are at least as many
 //     zones as copies;
-//   - in ring mode (for cells see placement_cells.h) a node's copies stay within LoadMax of its
-//     fair share, and so do its primaries;
+//   - a node's copies stay within LoadMax of its fair share, and so do its primaries;
 //   - adjacent partitions share owners where balance allows, so tables have few runs (slot ranges).
 // Given a previous table, owners stay wherever they can, and no table that keeps these rules would
 // move fewer copies (placement_detours.h). So runs multiply as nodes come and go, since merging
@@ -42,8 +40,6 @@ struct PlacementNode {
   bool operator==(const PlacementNode&) const = default;
 };
 
-enum class PlacementMode : uint8_t { kRing = 0, kCells = 1 };
-
 inline bool Contains(std::span<const NodeId> nodes, NodeId id) {
   return std::find(nodes.begin(), nodes.end(), id) != nodes.end();
 }
@@ -51,7 +47,6 @@ inline bool Contains(std::span<const NodeId> nodes, NodeId id) {
 struct PlacementPolicy {
   int partition_count = 1024;
   int copies = 3;
-  PlacementMode mode = PlacementMode::kRing;
   uint64_t salt = 0;  // drawn when the data set is created: two clusters get different rings
   bool operator==(const PlacementPolicy&) const = default;
 };
@@ -75,10 +70,6 @@ class PlacementTable {
   }
   NodeId primary(PartitionId partition) const { return owners(partition)[0]; }
 
-  // In cells mode, the groups of nodes that share partitions; else empty. Sorted.
-  const std::vector<std::vector<NodeId>>& cells() const { return cells_; }
-  void set_cells(std::vector<std::vector<NodeId>> cells) { cells_ = std::move(cells); }
-
   // The witness of each partition: a voter that has no data (placement_witnesses.h). Indexed by
   // partition; empty if there are no witnesses.
   const std::vector<NodeId>& witnesses() const { return witnesses_; }
@@ -93,7 +84,6 @@ class PlacementTable {
   int partition_count_ = 0;
   int copies_ = 0;
   std::vector<NodeId> owners_;
-  std::vector<std::vector<NodeId>> cells_;
   std::vector<NodeId> witnesses_;
 };
 

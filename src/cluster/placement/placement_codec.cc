@@ -19,7 +19,6 @@ std::vector<NodeId> NamedNodes(const PlacementTable& table) {
     }
   }
   nodes.insert(nodes.end(), table.witnesses().begin(), table.witnesses().end());
-  for (const auto& cell : table.cells()) nodes.insert(nodes.end(), cell.begin(), cell.end());
   std::sort(nodes.begin(), nodes.end());
   nodes.erase(std::unique(nodes.begin(), nodes.end()), nodes.end());
   return nodes;
@@ -91,19 +90,6 @@ std::vector<NodeId> ReadRuns(uint64_t partitions, uint64_t copies, const std::ve
   return owners;
 }
 
-std::vector<std::vector<NodeId>> ReadCells(const std::vector<NodeId>& nodes, ByteReader* reader) {
-  const uint64_t count = reader->Varint();
-  std::vector<std::vector<NodeId>> cells;
-  if (count > nodes.size()) reader->Invalidate();
-  for (uint64_t i = 0; i < count && reader->ok(); ++i) {
-    const uint64_t size = reader->Varint();
-    if (size > nodes.size()) reader->Invalidate();
-    std::vector<NodeId>& cell = cells.emplace_back();
-    for (uint64_t k = 0; k < size && reader->ok(); ++k) cell.push_back(ReadOwner(nodes, reader));
-  }
-  return cells;
-}
-
 // Reads one witness per partition. A witness must not be an owner of its partition.
 std::vector<NodeId> ReadWitnesses(const PlacementTable& table, const std::vector<NodeId>& nodes,
                                   ByteReader* reader) {
@@ -137,11 +123,7 @@ std::string EncodePlacement(const PlacementTable& table) {
     writer.U64(node.value());
   }
   WriteRuns(table, numbers, &writer);
-  writer.Varint(table.cells().size());
-  for (const auto& cell : table.cells()) {
-    writer.Varint(cell.size());
-    for (const NodeId node : cell) writer.Varint(numbers.at(node));
-  }
+  writer.Varint(0);  // unused
   // Witnesses come last, so servers without witness support can read tables that have none.
   WriteWitnesses(table.witnesses(), numbers, &writer);
   return bytes;
@@ -156,10 +138,8 @@ std::optional<PlacementTable> DecodePlacement(std::string_view bytes) {
   }
   const std::vector<NodeId> nodes = ReadNodes(&reader);
   std::vector<NodeId> owners = ReadRuns(partitions, copies, nodes, &reader);
-  std::vector<std::vector<NodeId>> cells = ReadCells(nodes, &reader);
-  if (!reader.ok()) return std::nullopt;
+  if (reader.Varint() != 0 || !reader.ok()) return std::nullopt;
   PlacementTable table(static_cast<int>(partitions), static_cast<int>(copies), std::move(owners));
-  table.set_cells(std::move(cells));
   if (reader.remaining() > 0) table.set_witnesses(ReadWitnesses(table, nodes, &reader));
   if (!reader.done()) return std::nullopt;
   return table;

@@ -3,9 +3,9 @@
 // PlacementDraft: the working copy of a placement, which maps partitions to node indexes. The
 // balancers improve it step by step; placement.h turns the result into a table.
 //
-// The partitions of a draft are a list of positions 0..size-1 in slot order (all partitions of the
-// data set, or those of one cell). A *segment* is a maximal run of positions with equal owners;
-// keeping segments few is what keeps CLUSTER SLOTS short.
+// The partitions of a draft are a list of positions 0..size-1 in slot order. A *segment* is a
+// maximal run of positions with equal owners; keeping segments few is what keeps CLUSTER SLOTS
+// short.
 
 #include <cstdint>
 #include <span>

@@ -37,17 +37,15 @@ void SetStatus(TopologyState* state, uint64_t id, NodeStatus status) {
 }
 
 TEST_CASE("a placement survives its bytes, and cut or broken bytes are refused") {
-  for (const PlacementMode mode : {PlacementMode::kRing, PlacementMode::kCells}) {
-    const PlacementPolicy policy{.partition_count = 64, .copies = 3, .mode = mode};
-    const auto table = PlanPlacement(policy, PlacementNodes(ActiveTopology(7)), nullptr);
-    REQUIRE(table.ok());
-    const std::string bytes = EncodePlacement(*table);
-    CHECK(DecodePlacement(bytes) == *table);
-    for (size_t size = 0; size < bytes.size(); ++size) {
-      CHECK_FALSE(DecodePlacement(bytes.substr(0, size)).has_value());
-    }
-    CHECK_FALSE(DecodePlacement(bytes + "x").has_value());
+  const PlacementPolicy policy{.partition_count = 64, .copies = 3};
+  const auto table = PlanPlacement(policy, PlacementNodes(ActiveTopology(7)), nullptr);
+  REQUIRE(table.ok());
+  const std::string bytes = EncodePlacement(*table);
+  CHECK(DecodePlacement(bytes) == *table);
+  for (size_t size = 0; size < bytes.size(); ++size) {
+    CHECK_FALSE(DecodePlacement(bytes.substr(0, size)).has_value());
   }
+  CHECK_FALSE(DecodePlacement(bytes + "x").has_value());
   CHECK(DecodePlacement(EncodePlacement(PlacementTable())) == PlacementTable());
   using namespace std::string_literals;
   const std::string node = "\x01\0\0\0\0\0\0\0"s;

@@ -135,14 +135,10 @@ void SlotsSizes() {
 void Pairs() {
   for (const int count : kSizes) {
     for (const int partitions : {1024, 16384}) {
-      PlacementPolicy policy{.partition_count = partitions};
+      const PlacementPolicy policy{.partition_count = partitions};
       const Nodes nodes = MakeNodes(count, 1, 1, 5);
       Print("pairs", partitions == 1024 ? "ring, 1024" : "ring, 16384", count,
             100 * QuorumLosingPairs(nodes, Plan(policy, nodes)));
-      policy.mode = PlacementMode::kCells;
-      if (partitions == 1024) {
-        Print("pairs", "cells, 1024", count, 100 * QuorumLosingPairs(nodes, Plan(policy, nodes)));
-      }
     }
   }
 }
