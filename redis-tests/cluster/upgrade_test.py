@@ -57,10 +57,7 @@ def change_all(cluster, binary, seconds, flags=(), may_refuse=False):
 
 
 def version_of_release(node):
-    """A release without cluster-version-max is known by the settings that came with it."""
-    if offered := node.call("CONFIG", "GET", "cluster-version-max"):
-        return int(offered[1])
-    return 1 + sum(bool(node.call("CONFIG", "GET", name)) for name in ("standalone-port", "cluster-copy-lease-reads"))
+    return int(node.call("CONFIG", "GET", "cluster-version-max")[1])
 
 
 def check_that_former_is_refused(cluster, server, former):

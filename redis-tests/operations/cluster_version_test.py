@@ -16,7 +16,8 @@ from server_under_test import take_flags  # noqa: E402
 from standalone_cluster import StandaloneCluster  # noqa: E402
 
 SERVER = "build/dev/src/torc-server"
-NEWEST = 5
+OLDEST, NEWEST = 4, 5
+NEEDS_NEWEST = ("POOL", "SET", "pages", "prefix", "page:", "fill-wait", 500, "expire-early", 100)
 
 
 class Version(unittest.TestCase):
@@ -34,16 +35,15 @@ class Version(unittest.TestCase):
         return link.call(*words)
 
     def test_one_member_holds_it_back_until_it_offers_more(self):
-        self.nodes[0].options += ["--cluster-version-max", "2"]
+        self.nodes[0].options += ["--cluster-version-max", str(OLDEST)]
         self.cluster.start_placed()
-        self.await_version(2)
+        self.await_version(OLDEST)
         self.assertEqual(self.call("MSET", "a", 1, "b", 2), "OK")
-        self.assertEqual(self.call("BF.ADD", "filter", "item"), 1)
-        with self.assertRaisesRegex(ReplyError, "cluster-version-max below 3"):
-            self.call("SADDEX", "set", 100, "member")
+        with self.assertRaisesRegex(ReplyError, f"cluster-version-max below {NEWEST}"):
+            self.call(*NEEDS_NEWEST)
         self.nodes[0].call("CONFIG", "SET", "cluster-version-max", NEWEST)
         self.await_version(NEWEST)
-        self.assertEqual(self.call("SADDEX", "set", 100, "member"), 1)
+        self.assertEqual(self.call(*NEEDS_NEWEST), "OK")
         self.assertIn(f"the cluster's version is now {NEWEST}", self.nodes[2].log())
 
     def test_it_does_not_fall_when_all_restart_with_a_lower_limit(self):
@@ -53,16 +53,16 @@ class Version(unittest.TestCase):
         self.assertEqual(self.call("ACL", "SETUSER", "somebody"), "OK")
         for node in self.nodes:
             node.kill()
-            node.options += ["--cluster-version-max", "1"]
+            node.options += ["--cluster-version-max", str(OLDEST)]
         self.cluster.start_placed()
         self.await_version(NEWEST)
-        self.assertEqual(self.call("SADDEX", "set", 100, "member"), 1)
+        self.assertEqual(self.call(*NEEDS_NEWEST), "OK")
 
     def test_a_version_that_does_not_exist_is_refused(self):
         self.nodes[0].start()
         self.cluster.wait_up()
-        for version in 0, NEWEST + 1:
-            with self.assertRaisesRegex(ReplyError, f"between 1 and {NEWEST}"):
+        for version in OLDEST - 1, NEWEST + 1:
+            with self.assertRaisesRegex(ReplyError, f"between {OLDEST} and {NEWEST}"):
                 self.nodes[0].call("CONFIG", "SET", "cluster-version-max", version)
 
 

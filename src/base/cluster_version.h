@@ -8,30 +8,15 @@
 
 namespace torc {
 
-// The values are in the topology, and operators see them (conf/manual/UPGRADES.md).
-enum class ClusterVersion : uint8_t { k1 = 1, k2, k3, k4, k5, kNewest = k5 };
+// The values are in the topology, and operators see them (conf/manual/UPGRADES.md). kOldest is that of
+// the latest release: no older node can be a member.
+enum class ClusterVersion : uint8_t { k4 = 4, k5, kOldest = k4, kNewest = k5 };
 
 struct ClusterFeature {
-  ClusterVersion since = ClusterVersion::k1;
+  ClusterVersion since = ClusterVersion::kOldest;
   const char* name = "";  // for a client whose command is refused
 };
 
-inline constexpr ClusterFeature kFeatureSketches{ClusterVersion::k2, "filters and sketches"};
-inline constexpr ClusterFeature kFeatureJson{ClusterVersion::k2, "JSON"};
-inline constexpr ClusterFeature kFeatureIndexes{ClusterVersion::k2, "indexes and vector sets"};
-inline constexpr ClusterFeature kFeatureItems{ClusterVersion::k2, "memcached's protocol"};
-// The standalone port, and with it a link's change of caller within a round.
-inline constexpr ClusterFeature kFeatureTransactions{ClusterVersion::k2};
-// Roles, leader zones, extended leases, nearest reads, and moves between threads.
-inline constexpr ClusterFeature kFeatureSites{ClusterVersion::k2};
-// Available keys: steps on them, increments of reals, and frames between shards.
-inline constexpr ClusterFeature kFeatureVnodes{ClusterVersion::k2};
-// Transactions on the streams between shards, reads without locks, and scripts at their leader.
-inline constexpr ClusterFeature kFeatureShardCalls{ClusterVersion::k3};
-// Also the notes on fills in replies to other nodes.
-inline constexpr ClusterFeature kFeaturePools{ClusterVersion::k3, "pools, limits and TTLs in sets"};
-// Messages of transactions that go by a third node.
-inline constexpr ClusterFeature kFeatureDetours{ClusterVersion::k4};
 // Also POOL RELEASE, POOL INVALIDATE with a pattern, and which node has which `pool` line.
 inline constexpr ClusterFeature kFeatureFillWords{ClusterVersion::k5, "stale-ttl and expire-early"};
 // The topology has the words of cluster-available-prefix that are in force.

@@ -83,8 +83,7 @@ void Bus::State::Write(Peer* peer) {
   talk->SetDistance(tuning.distance_us);
   while (talk->writable() && peer->has_frames()) {
     FrameBlock block = peer->TakeBlock();
-    if (tuning.compresses && talk->version() >= kVersionWithCompression)
-      counters.bytes_saved += block.Compress(&compressor, tag_bytes);
+    if (tuning.compresses) counters.bytes_saved += block.Compress(&compressor, tag_bytes);
     counters.frames_out += block.frames;
     counters.bytes_out += block.bytes.size();
     talk->Write(std::move(block), &spares);

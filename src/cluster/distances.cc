@@ -4,7 +4,6 @@
 #include <set>
 #include <string_view>
 
-#include "base/cluster_version.h"
 #include "cluster/raft/coalesced_heartbeat.h"
 
 namespace torc::cluster {
@@ -34,10 +33,9 @@ ReplicaOptions AtDistance(ReplicaOptions near, const ClusterView& view, const Go
   return near;
 }
 
-int64_t LeaseExtensionUs(NodeId node, const ClusterView& view, const Gossip& gossip) {
+int64_t LeaseExtensionUs(NodeId node, const Gossip& gossip) {
   const int64_t distance_us = gossip.members().DistanceUs(node);
   if (distance_us == 0) return 0;
-  if (NodeMetadataOf(view.topology(), node).version < kFeatureSites.since) return 0;
   return std::min(4 * distance_us, CoalescedHeartbeat::kExtensionUsMax);
 }
 

@@ -11,7 +11,7 @@ namespace torc::cluster {
 ReplicaOptions AtDistance(ReplicaOptions near, const ClusterView& view, const Gossip& gossip);
 
 // By how much a coalesced heartbeat to that node extends the usual lease.
-int64_t LeaseExtensionUs(NodeId node, const ClusterView& view, const Gossip& gossip);
+int64_t LeaseExtensionUs(NodeId node, const Gossip& gossip);
 
 // Whether every other zone is so far from this node that it should leave the lead to them.
 // `was_remote`: the last result, for hysteresis.

@@ -8,7 +8,7 @@
 
 namespace torc::cluster {
 
-void HeartbeatExchange::SendAll(const ClusterView& view, const Gossip& gossip) {
+void HeartbeatExchange::SendAll(const Gossip& gossip) {
   std::map<NodeId, CoalescedHeartbeat> heartbeats;
   for (const auto& [group, replica] : groups_->replicas()) {
     if (replica->role() != Role::kPrimary || replica->state().quiescent) continue;
@@ -25,7 +25,7 @@ void HeartbeatExchange::SendAll(const ClusterView& view, const Gossip& gossip) {
   }
   for (auto& [to, heartbeat] : heartbeats) {
     heartbeat.from = groups_->incarnation();
-    heartbeat.extension_us = LeaseExtensionUs(to, view, gossip);
+    heartbeat.extension_us = LeaseExtensionUs(to, gossip);
     std::string payload;
     EncodeCoalescedHeartbeat(sent_.Add(to, std::move(heartbeat), turn_->mono()), &payload);
     turn_->SendTo(to, std::move(payload));

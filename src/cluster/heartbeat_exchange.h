@@ -13,7 +13,7 @@ class HeartbeatExchange {
   HeartbeatExchange(GroupTable* groups, NodeTurn* turn) : groups_(groups), turn_(turn) {}
 
   // Sends one heartbeat to each node that has a member of a non-quiescent group led here.
-  void SendAll(const ClusterView& view, const Gossip& gossip);
+  void SendAll(const Gossip& gossip);
   void Receive(NodeId from, const NodeAddress& source, const CoalescedHeartbeat& heartbeat) {
     heartbeat.is_answer ? OnAnswer(from, heartbeat) : Answer(from, source, heartbeat);
   }

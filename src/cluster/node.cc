@@ -92,7 +92,7 @@ void Node::Tick(GossipNow now) {
   groups_.Tick(now.mono);
   if (now.mono >= heartbeat_at_) {
     heartbeat_at_ = now.mono + settings_.replica.lease_us / kHeartbeatsInLease;
-    heartbeats_.SendAll(view_, gossip_);
+    heartbeats_.SendAll(gossip_);
   }
   groups_at_ = groups_.AnyAwake() ? std::min(groups_.due_at(), heartbeat_at_) : kNever;
   // Once all groups are quiescent, free the buffers that the last burst has grown.

@@ -56,8 +56,7 @@ void Server::AcceptFromHttp(int descriptor, ShardClient::Kind kind) {
   NoteReadiness();
   // During an upgrade the node serves its own keys, as it did before.
   const bool is_standalone = kind.sees == ShardClient::Sees::kCluster && cluster_ != nullptr &&
-                             cluster_options_.has_standalone_port() &&
-                             cluster_->groups(0).state().map().Has(kFeatureTransactions);
+                             cluster_options_.has_standalone_port();
   Accept(std::move(stream), is_standalone ? Listeners::Kind::kStandalone : Listeners::Kind::kPlain,
          kind.purpose == ShardClient::Purpose::kMonitoring ? kMonitoringClientBit : 0);
 }

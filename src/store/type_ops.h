@@ -11,7 +11,6 @@
 #include <optional>
 #include <string_view>
 
-#include "base/cluster_version.h"
 #include "base/ids.h"
 #include "store/value_limits.h"
 
@@ -80,8 +79,6 @@ class ClonedValue {
 
 struct TypeOps {
   std::string_view name;  // what INFO counts its keys under, and as a rule what TYPE returns
-  // What a cluster needs for such a value.
-  ClusterFeature cluster_feature{};
   // What TYPE returns where several kinds of value share the type; else null.
   std::string_view (*kind_name)(const Entry& entry) = nullptr;
   // What OBJECT ENCODING returns.

@@ -56,16 +56,6 @@ TEST_CASE("frames of all sizes arrive whole") {
   for (size_t i = 0; i < sent.size(); ++i) CHECK((b.heard[i].payload == sent[i]));
 }
 
-TEST_CASE("a peer of a version without compression gets plain frames") {
-  BusLoop on;
-  BusNode a(on.loop.get(), 1, &kBusSecret);
-  BusNode b(on.loop.get(), 2, &kBusSecret);
-  a.bus.Tune(b.id, {.compresses = true});
-  a.SendTo(b, std::string(5000, 'x'));
-  REQUIRE(on.RunUntil({&a, &b}, [&] { return b.heard.size() == 1; }));
-  CHECK(b.bus.counters().bytes_in > 5000);
-}
-
 TEST_CASE("two nodes that dial each other at the same time hear each other") {
   BusLoop on;
   for (int round = 0; round < 20; ++round) {

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/bytes.h"
-#include "cluster/topology/former_versions.h"
 
 namespace torc::cluster {
 namespace {
@@ -21,8 +20,7 @@ TopologyCommand ShowNodeMetadata(NodeId id, const NodeMetadata& node_metadata) {
   TopologyCommand command{.kind = TopologyCommand::Kind::kSetPolicy, .name = NodeMetadataName(id)};
   ByteWriter writer(&command.bytes);
   writer.U32(node_metadata.memory_mb);
-  const uint16_t feature_bits = FeatureBitsOf(node_metadata.version);
-  writer.U8(static_cast<uint8_t>((node_metadata.rests ? kRests : 0) | feature_bits));
+  writer.U8(node_metadata.rests ? kRests : 0);
   writer.Blob(node_metadata.hostname);
   writer.Blob(node_metadata.client_ipv4);
   writer.Blob(node_metadata.client_ipv6);
@@ -35,7 +33,7 @@ TopologyCommand ShowNodeMetadata(NodeId id, const NodeMetadata& node_metadata) {
   writer.U8(static_cast<uint8_t>(node_metadata.role));
   writer.U8(node_metadata.lead_priority);
   writer.Blob(node_metadata.moved);
-  writer.U8(static_cast<uint8_t>(feature_bits >> 8));
+  writer.U8(0);  // unused
   writer.U16(node_metadata.sentinel_port);
   writer.U16(node_metadata.sentinel_tls_port);
   writer.U32(node_metadata.heal_after_s);
@@ -47,9 +45,8 @@ std::optional<NodeMetadata> DecodeNodeMetadata(std::string_view bytes) {
   ByteReader reader(bytes);
   NodeMetadata node_metadata;
   node_metadata.memory_mb = reader.U32();
-  const uint8_t flags = reader.U8();
-  node_metadata.rests = (flags & kRests) != 0;
-  node_metadata.version = ClusterVersion::k1;
+  node_metadata.rests = (reader.U8() & kRests) != 0;
+  node_metadata.version = ClusterVersion::kOldest;
   node_metadata.hostname = reader.Blob(NodeMetadata::kTextBytesMax);
   node_metadata.client_ipv4 = reader.Blob(NodeMetadata::kTextBytesMax);
   node_metadata.client_ipv6 = reader.Blob(NodeMetadata::kTextBytesMax);
@@ -69,12 +66,12 @@ std::optional<NodeMetadata> DecodeNodeMetadata(std::string_view bytes) {
   node_metadata.role = role;
   node_metadata.lead_priority = reader.U8();
   node_metadata.moved = reader.Blob(kMovedPartitionBytes * kSlotCount);
-  const auto feature_bits = static_cast<uint16_t>(reader.U8() << 8 | flags);
+  reader.U8();  // unused
   node_metadata.sentinel_port = reader.U16();
   node_metadata.sentinel_tls_port = reader.U16();
   node_metadata.heal_after_s = reader.U32();
   node_metadata.version =
-      std::max(static_cast<ClusterVersion>(reader.U8()), VersionOfFeatureBits(feature_bits));
+      std::max(static_cast<ClusterVersion>(reader.U8()), ClusterVersion::kOldest);
   return node_metadata;
 }
 

@@ -5,7 +5,6 @@
 namespace torc::cluster {
 
 NodeRoles::NodeRoles(const TopologyState& topology) {
-  if (VersionOf(topology) < kFeatureSites.since) return;
   bool has_full = false;
   for (const auto& [id, node] : topology.nodes()) {
     const NodeMetadata metadata = NodeMetadataOf(topology, id);

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <string>
 
-#include "cluster/topology/former_versions.h"
 #include "cluster/topology/node_metadata.h"
 
 namespace torc::cluster {
@@ -33,7 +32,8 @@ VersionOffers OffersOf(const TopologyState& topology) {
 
 ClusterVersion RecordedVersion(const TopologyState& topology) {
   auto version = ClusterVersion::kNewest;
-  while (version > ClusterVersion::k1 && !topology.policies().contains(VersionPolicyName(version)))
+  while (version > ClusterVersion::kOldest &&
+         !topology.policies().contains(VersionPolicyName(version)))
     version = static_cast<ClusterVersion>(static_cast<int>(version) - 1);
   return version;
 }
@@ -48,10 +48,10 @@ std::optional<TopologyCommand> RaiseVersion(const TopologyState& topology) {
   const ClusterVersion recorded = RecordedVersion(topology);
   if (recorded == ClusterVersion::kNewest) return std::nullopt;
   const VersionOffers offers = OffersOf(topology);
-  const ClusterVersion next = EnforceableVersion(offers.lowest);
-  if (!offers.are_complete || next <= recorded) return std::nullopt;
-  return TopologyCommand{
-      .kind = TopologyCommand::Kind::kSetPolicy, .name = VersionPolicyName(next), .bytes = "1"};
+  if (!offers.are_complete || offers.lowest <= recorded) return std::nullopt;
+  return TopologyCommand{.kind = TopologyCommand::Kind::kSetPolicy,
+                         .name = VersionPolicyName(offers.lowest),
+                         .bytes = "1"};
 }
 
 }  // namespace torc::cluster

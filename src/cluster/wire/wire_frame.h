@@ -76,7 +76,6 @@ using SessionId = StrongId<struct SessionIdTag, uint64_t>;
 
 inline constexpr uint8_t kVersionWithClusterId = 2;
 inline constexpr uint8_t kVersionWithShards = 3;
-inline constexpr uint8_t kVersionWithCompression = 4;
 inline constexpr uint8_t kVersionWithProofs = 6;
 
 struct FrameVersions {

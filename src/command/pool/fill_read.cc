@@ -4,7 +4,6 @@
 #include <memory>
 #include <string>
 
-#include "base/cluster_version.h"
 #include "base/text.h"
 #include "resp/reply_parts.h"
 #include "store/pool/fill_leases.h"
@@ -16,8 +15,7 @@ namespace {
 constexpr size_t kRememberedLeasesMax = 128;
 
 bool TakesPartInFills(const CommandContext& context) {
-  return context.may_block() && !context.session.reads_copy &&
-         context.services.MayUse(kFeaturePools);
+  return context.may_block() && !context.session.reads_copy;
 }
 
 std::string TextOfNote(const FillNote& note) {

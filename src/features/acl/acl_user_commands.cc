@@ -146,9 +146,6 @@ void SetUser(CommandContext& context, ArgCursor args) {
   const std::optional<std::string> old_channels =
       old == nullptr ? std::nullopt : std::optional(ChannelsOf(*old));
   ClusterInterface* const cluster = context.services.cluster;
-  if (std::ranges::any_of(context.argv.subspan(3), UserLimits::IsRule) &&
-      RefuseUntilUpgraded(context, kFeaturePools))
-    return;
   if (cluster != nullptr) {
     size_t bytes = 0;
     for (const std::string_view rule : context.argv) bytes += rule.size();

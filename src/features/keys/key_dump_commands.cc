@@ -137,10 +137,6 @@ void Restore(CommandContext& context, ArgCursor args) {
       LoadPayload(owner, *context.services.process->types, key.text, payload, expiry_ms,
                   ClockFor(owner.pools().ClockOf(context.session.db, key.text), options));
   if (entry == nullptr) return context.reply.Error(kBadFormat);
-  const bool has_member_ttls = entry->type() == ValueType::kSet && entry->has_parts_deadline();
-  if (RefuseUntilUpgraded(context, owner.ops(*entry).cluster_feature) ||
-      (has_member_ttls && RefuseUntilUpgraded(context, kFeaturePools)))
-    return FreeEntry(owner, entry);
   const std::optional<ValueType> old_type = TypeFound(old);
   if (old) owner.Remove(context.session.db, key, old);
   if (expiry_ms != Entry::kNoExpiry && expiry_ms <= context.now.value()) {

@@ -52,8 +52,7 @@ MatchDeletion::MatchDeletion(const Services& services, const Session& client, Ar
     const bool is_default = rule.prefixes.empty();
     return rule.heeds_deletions() && (is_default || (rule.db >= db_ && rule.db <= last_db_));
   };
-  if (pools_ == nullptr || !services.MayUse(kFeaturePools) ||
-      std::ranges::none_of(pools_->rules(), is_concerned)) {
+  if (pools_ == nullptr || std::ranges::none_of(pools_->rules(), is_concerned)) {
     ChooseNext(client);
     return;
   }

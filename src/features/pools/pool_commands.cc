@@ -40,7 +40,6 @@ constexpr CommandSpec kPool = {
 
 // False: replied why the cluster cannot take new rules.
 bool MayChangePools(CommandContext& context) {
-  if (RefuseUntilUpgraded(context, kFeaturePools)) return false;
   const ClusterInterface* const cluster = context.services.cluster;
   if (cluster == nullptr) return true;
   size_t bytes = context.services.process->pools->Save().size();

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/cluster_version.h"
 #include "base/key_slot.h"
 #include "command/cluster/script_calls.h"
 #include "command/users/acl_user.h"
@@ -332,8 +331,7 @@ const NodeLink::Caller* NodeForwarder::CallerOf(const Session& session, WriteCop
   const std::string_view user = session.user == nullptr ? std::string_view("default")
                                                         : std::string_view(session.user->name());
   const ReadLevel reads = parts_.groups->router().ReadLevelOf(session);
-  const bool reads_nearest =
-      reads.copies == ReadCopies::kNearest && state_.map().Has(kFeatureSites);
+  const bool reads_nearest = reads.copies == ReadCopies::kNearest;
   const auto nearest_age_ms = reads_nearest ? std::optional(reads.age_ms_max) : std::nullopt;
   const NodeLink::Caller* const last = last_caller_;
   if (last != nullptr && last->user == user && last->db == session.db &&

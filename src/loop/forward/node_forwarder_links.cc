@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/cluster_version.h"
 #include "base/log.h"
 #include "command/cluster/script_calls.h"
 #include "loop/forward/node_forwarder.h"
@@ -24,7 +23,6 @@ NodeLink* NodeForwarder::LinkFor(const Call& call) {
   if (place == ClusterMap::kNobody) return nullptr;
   NodeLink* const link = LinkTo(place, is_shared);
   if (link == nullptr || link->settling()) return nullptr;
-  link->has_long_rounds = state_.map().Has(kFeatureTransactions);
   if (is_shared) return link;
   calls.own = link;
   link->holder = call.client;
@@ -34,7 +32,7 @@ NodeLink* NodeForwarder::LinkFor(const Call& call) {
 
 bool NodeForwarder::IsCutOffFromLeader(int slot) const {
   const uint16_t place = PrimaryOf(slot);
-  if (place == ClusterMap::kNobody || !state_.map().Has(kFeatureDetours)) return false;
+  if (place == ClusterMap::kNobody) return false;
   const ClusterNodeView& node = state_.map().nodes[place];
   return !node.failed && unreached_.Has(node.name, NowNs());
 }

@@ -127,7 +127,7 @@ void NodeLink::Introduce(const Caller& caller) {
       db,        protocol,  write_copies, caller.no_touch ? "1" : "0"};
   if (caller.nearest_age_ms.has_value()) args.insert(args.end(), {"NEAREST", age_ms});
   // A new round would let the next commands overtake those that are being refused.
-  if (caller_ != nullptr && has_long_rounds) args.emplace_back("SAMEROUND");
+  if (caller_ != nullptr) args.emplace_back("SAMEROUND");
   AppendRequest(&commands_, args);
   pending_.push_back({.call = {}, .size_bytes = commands_.size() - before});
 }

@@ -115,7 +115,6 @@ class NodeLink final : private StreamHandler {
 
   Connection* holder = nullptr;  // the client that the link is dedicated to, if any
   bool is_shared = false;
-  bool has_long_rounds = false;  // the other node takes SAMEROUND
   int64_t began_ns = 0;
   StampLane* lane = nullptr;
   std::set<std::string, std::less<>> sent_scripts;  // digests of those whose text it has carried

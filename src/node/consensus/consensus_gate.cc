@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/log.h"
-#include "cluster/topology/former_versions.h"
 #include "cluster/topology/version_record.h"
 #include "node/consensus/consensus.h"
 

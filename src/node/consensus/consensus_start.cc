@@ -7,7 +7,7 @@
 #include "base/hash.h"
 #include "base/log.h"
 #include "bus/exposure.h"
-#include "cluster/topology/former_versions.h"
+#include "cluster/topology/version_record.h"
 #include "node/consensus/consensus.h"
 #include "node/driver_bug.h"
 
@@ -110,7 +110,8 @@ Status Consensus::Start(const std::function<void(const SharedChange&)>& follow) 
       HashBytes(context_.options->name + (key_tags.empty() ? "" : "\n" + key_tags), 0x746f7263));
   for (const NodeAddress& seed : addresses_.seeds()) gate_.AddSeed(seed);
   identity_.self = recovered.id;
-  identity_.versions = {.min = 1, .max = FrameVersionOf(ClusterVersion::kNewest)};
+  identity_.versions = {.min = FrameVersionOf(ClusterVersion::kOldest),
+                        .max = FrameVersionOf(ClusterVersion::kNewest)};
   identity_.shard_count = static_cast<uint16_t>(context_.shards.size());
   identity_.cluster_id = recovered.bootstrap.cluster_id;
   context_.authenticator = context_.link_proof->NewAuthenticator();

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/cluster_version.h"
 #include "base/text.h"
 #include "node/driver_bug.h"
 #include "node/wire/txn_times.h"
@@ -171,9 +170,8 @@ std::optional<PartitionId> Attempt::ChooseEarlyPrimary() const {
   const PartitionId best = std::ranges::max(unsent_, {}, rank);
   const auto [may_write, is_near] = rank(best);
   // With several secondaries, one's conflict wastes the intents of the others.
-  const bool pays = parties_.size() == 2 ||
-                    (is_near && !parts_.locks_first && parties_.size() <= kPreparedEarlyMax &&
-                     WorkUs() == 0 && state.map().Has(kFeatureShardCalls));
+  const bool pays = parties_.size() == 2 || (is_near && !parts_.locks_first &&
+                                             parties_.size() <= kPreparedEarlyMax && WorkUs() == 0);
   return may_write && pays ? std::optional(best) : std::nullopt;
 }
 

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <numeric>
 
-#include "base/cluster_version.h"
 #include "base/key_slot.h"
 #include "base/text.h"
 #include "command/key_names.h"
@@ -89,10 +88,6 @@ void PlanKeys(Stage& stage) {
 // False when that is done.
 bool FlushesAvailable(Stage& stage) {
   if (!stage.has_available_keys()) return false;
-  if (!stage.state().map().Has(kFeatureVnodes)) {
-    stage.Reply(EncodedError("ERR Available keys can be flushed once all nodes run this release"));
-    return true;
-  }
   if (stage.PassesOnError()) return true;
   int64_t slot = stage.answers().empty() ? 0 : kSlotCount;
   for (const std::string& next : stage.answers()) slot = std::min(slot, IntegerOf(next));

@@ -148,7 +148,6 @@ void KeepSettingsOfKeys(Stage& stage) {
                                             "hll-",
                                             "proto-max-bulk-len"};
   constexpr std::string_view kFormerWord = "ziplist";
-  if (!stage.state().map().Has(kFeatureTransactions)) return;
   const Words& args = stage.call().args;
   for (size_t i = 2; i + 1 < args.size(); i += 2) {
     std::string name = Lowercase(args[i]);

@@ -109,9 +109,7 @@ void Stage::OnNodes(Nodes nodes, Step::Op op, Words args) {
   if (nodes == Nodes::kAllButFailed) wait = kUntilFailed;
   added_.push_back({.step = step, .node = NodeId(cluster_map.own_id)});
   for (const ClusterNodeView& node : cluster_map.nodes) {
-    if (nodes == Nodes::kThis || node.myself || node.failed ||
-        node.version < kFeatureTransactions.since)
-      continue;
+    if (nodes == Nodes::kThis || node.myself || node.failed) continue;
     if (node.suspect && wait != kUntilFailed) {
       CallMessage unawaited{.kind = CallMessage::Kind::kNodeCall, .steps = {step}};
       PostCall(parts_.state, {NodeId(node.id), 0}, std::move(unawaited));

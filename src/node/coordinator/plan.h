@@ -200,7 +200,7 @@ void PlanHotkeysChange(Stage& stage);
 void PlanHotkeysGet(Stage& stage);
 void PlanUsage(Stage& stage);
 void PlanWorkload(Stage& stage);
-// A node's answer to a command that has no such plan there. Earlier releases send the same text.
+// A node's answer to a command that has no such plan there.
 inline constexpr std::string_view kNotRunForNodes =
     "-ERR another node has asked for a command that this one does not run for it\r\n";
 // Its plan only prepares the nodes: the command itself runs on the connection.

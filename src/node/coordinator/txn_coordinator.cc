@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "base/cluster_version.h"
 #include "base/hash.h"
+#include "base/memory.h"
 #include "base/text.h"
 #include "command/acl/access.h"
 #include "features/scripting/scripting.h"
@@ -17,8 +17,6 @@ namespace torc::cluster {
 namespace {
 
 constexpr Route kCoordinatedRoute{.kind = Route::Kind::kCoordinated};
-constexpr std::string_view kAwaitsUpgrade =
-    "CLUSTERDOWN standalone-port serves keys once all nodes run a release that has it";
 
 constexpr std::string_view kCallsChangedLibrary =
     "-ERR On standalone-port a function cannot be called after a change of libraries in the same "
@@ -27,6 +25,16 @@ constexpr std::string_view kCallsChangedLibrary =
 // The process's first hash seed is drawn at random.
 uint64_t OriginOf(const ShardGroupsParts& parts) {
   return HashBytes(std::to_string(parts.shard->index()), parts.options->keyspace.hash_seed);
+}
+
+// What a read takes while it queues or is blocked, roughly. A crowd of them must not evict keys.
+int64_t TransitBytesOf(const TxnRequest& request) {
+  if (request.command->Has(kDenyOom) && !request.command->Has(kBlocking)) return 0;
+  if (request.is_queue || RunsScript(*request.command)) return 0;
+  size_t bytes = sizeof(CoordinatedCommand);
+  for (const std::string& arg : request.items[0].args)
+    bytes += sizeof(std::string) + (arg.size() < sizeof(std::string) / 2 ? 0 : arg.size());
+  return static_cast<int64_t>(bytes);
 }
 
 // Loading the code that is there changes nothing.
@@ -64,10 +72,8 @@ std::optional<Route> TxnCoordinator::RouteOf(const Session& client, const Comman
   if (row.way == Way::kLocal && !runs_queue && !is_queued) {
     return command.SpeaksByPushes() ? std::optional(Route()) : std::nullopt;
   }
-  if (row.way != Way::kNodes && row.way != Way::kLocal) {
-    if (state_->map().primaries.empty()) return Route::Refused(errors::kClusterDown);
-    if (!state_->map().Has(kFeatureTransactions)) return Route::Refused(kAwaitsUpgrade);
-  }
+  if (row.way != Way::kNodes && row.way != Way::kLocal && state_->map().primaries.empty())
+    return Route::Refused(errors::kClusterDown);
   if (runs_queue) return RouteOfQueue(client);
   if (client.transaction != nullptr) {
     return row.refusal.empty() ? Route() : Route::Refused(row.refusal);
@@ -90,7 +96,6 @@ bool TxnCoordinator::MayTryAtLeader(const Session& client, const Command& comman
   int slot = kNoSlot;
   if (command.Has(kRunsFunction) || !RunsScript(command) || !client.standalone ||
       client.reply_mode != ReplyMode::kOn || IsObservedHere(client) ||
-      !state_->map().Has(kFeatureShardCalls) ||
       !SlotOfCall(command, argv, {}, &slot, state_->GroupingFor(client)) || slot == kNoSlot)
     return false;
   return !command.Has(kRunsDigest) ||
@@ -108,9 +113,7 @@ std::optional<Route> TxnCoordinator::RouteAcrossSlots(const Session& client, con
   const ClusterMap& cluster_map = state_->map();
   const bool has_watches = client.cluster != nullptr && client.cluster->watches != nullptr;
   if (client.visiting || client.forward_round != 0 || !client.watches.empty()) return std::nullopt;
-  if (!has_watches && (client.tracking != nullptr || !cluster_map.Has(kFeatureTransactions))) {
-    return std::nullopt;
-  }
+  if (!has_watches && client.tracking != nullptr) return std::nullopt;
   int slot = kNoSlot;
   if (client.transaction == nullptr) {
     const bool fits = command.has_one_key || SlotOfCall(command, argv, {}, &slot);
@@ -281,8 +284,12 @@ void TxnCoordinator::Add(uint64_t number, Session& client, TxnRequest request) {
   const Command& command = *request.command;
   if (command.Has(kWrite) || command.Has(kRunsQueue) || RunsScript(command))
     NoteWrite(client, std::nullopt, WriteCopies::kMost, state_->parts);
+  const int64_t transit_bytes = TransitBytesOf(request);
+  CountInTransit(transit_bytes);
   commands_[number] = {
-      std::make_unique<CoordinatedCommand>(&parts_, number, &client, std::move(request)), {}};
+      std::make_unique<CoordinatedCommand>(&parts_, number, &client, std::move(request)),
+      {},
+      transit_bytes};
   ready_.insert(number);
 }  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): the map owns it
 
@@ -360,7 +367,9 @@ void TxnCoordinator::Advance(uint64_t number) {
   }
   if (next == CoordinatedCommand::Next::kOver) {
     entry.command->EndWait();
+    const int64_t transit_bytes = entry.transit_bytes;
     commands_.erase(found);
+    CountInTransit(-transit_bytes);
   } else if (next == CoordinatedCommand::Next::kAllShards) {
     needing_all_.insert(number);
   } else {

@@ -56,6 +56,7 @@ class TxnCoordinator {
   struct Entry {
     std::unique_ptr<CoordinatedCommand> command;
     MonoUs due;
+    int64_t transit_bytes = 0;
   };
   struct Watches {
     std::shared_ptr<RemoteWatches> keys;

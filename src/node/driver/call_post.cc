@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "base/cluster_version.h"
 #include "node/wire/call_message.h"
 #include "node/wire/messages.h"
 #include "node/wire/txn_times.h"
@@ -38,8 +37,7 @@ void CallPost::Take(ToConsensus* message) {
   if (to == context_->node->id()) {
     return Deliver(to, message->term.value(), std::move(message->payload));
   }
-  const bool detours = message->may_stream && context_->bus->FailsToReach(to) &&
-                       context_->cluster_map.Has(kFeatureDetours);
+  const bool detours = message->may_stream && context_->bus->FailsToReach(to);
   (detours ? detouring_ : leaving_)[to].push_back({.shard = message->term.value(),
                                                    .serial = ++last_serial_,
                                                    .bytes = std::move(message->payload),

@@ -6,7 +6,6 @@
 #include <string>
 #include <utility>
 
-#include "base/cluster_version.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "cluster/placement/load_plan.h"
@@ -178,8 +177,7 @@ void LoadDriver::Balance(const Survey& survey, GossipNow now) {
 }
 
 void LoadDriver::BalanceThreads() {
-  // An earlier release would go on sending a moved partition's messages to its usual thread.
-  if (context_->shards.size() == 1 || !context_->cluster_map.Has(kFeatureSites)) return;
+  if (context_->shards.size() == 1) return;
   std::vector<ThreadBalancer::Partition> partitions;
   partitions.reserve(context_->trackers.size());
   for (const ProposalTracker& tracker : context_->trackers)

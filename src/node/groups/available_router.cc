@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/cluster_version.h"
 #include "base/key_slot.h"
 #include "base/text.h"
 #include "command/tier/readiness.h"
@@ -31,7 +30,7 @@ bool SplitsByKey(const Command& command) {
 bool MayAskOwners(const ShardState& state, const Session& session) {
   return (session.standalone || (state.parts.crosses_slots && session.tracking == nullptr)) &&
          session.transaction == nullptr && session.forward_round == 0 && !session.visiting &&
-         !state.map().primaries.empty() && state.map().Has(kFeatureVnodes);
+         !state.map().primaries.empty();
 }
 
 // A read would show what is not written down, and so wait for the disk. A node whose disk fails leads
@@ -91,8 +90,6 @@ Route AvailableRouter::JudgeKeys(Session& session, const Command& command, Argv 
   if (!state_.parts.live->available_conditions && IsConditional(*how, argv))
     return Refuse(command, std::string(kNotOnTheseKeys).append(kOnlyOneCopy));
   if (state_.map().primaries.empty()) return Route::RefusedForNow(errors::kClusterDown);
-  if (!state_.map().Has(kFeatureVnodes) && IncrementsReal(*how, argv))
-    return Refuse(command, " works on available keys once all nodes run this release");
   Route route = SlotOfCall(command, argv, hint, &session.slot)
                     ? JudgeAvailable(session, command, argv)
                     : JudgeAcrossSlots(session, command, argv, false);

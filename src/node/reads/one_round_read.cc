@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/cluster_version.h"
 #include "cluster/clock_rates.h"
 #include "command/pool/fill_read.h"
 #include "command/spec/key_extraction.h"
@@ -26,8 +25,7 @@ constexpr int64_t kReadRoundUsPerKey = 5;
 // A round that is repeated would send keymiss events twice.
 bool MayReadInRounds(const ShardState& state) {
   const NotificationOptions& events = state.parts.options->notifications;
-  return state.map().Has(kFeatureShardCalls) &&
-         events.classes.find(static_cast<char>(EventClass::kKeyMiss)) == std::string::npos;
+  return events.classes.find(static_cast<char>(EventClass::kKeyMiss)) == std::string::npos;
 }
 
 }  // namespace

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/cluster_version.h"
 #include "cluster/wire/shard_batch_codec.h"
 #include "node/driver/copy_checks.h"
 #include "node/driver_bug.h"
@@ -239,8 +238,7 @@ void ShardConsensus::TakeProposals() {
     if (GroupDriver::IsForGroup(message)) {
       if (Replica* const replica = groups_->Handle(message, now, &output_))
         touched_.push_back(replica);
-    } else if (message.may_stream && context_->cluster_map.Has(kFeatureShardCalls) &&
-               call_streams_->Add(message, now)) {
+    } else if (message.may_stream && call_streams_->Add(message, now)) {
       has_streamed = true;
     } else if (IsNote(message)) {
       new_notes_.push_back(std::move(message));

@@ -1,5 +1,4 @@
 #include "node/replicas/shard_drivers.h"
-#include "base/cluster_version.h"
 
 #include <algorithm>
 #include <utility>
@@ -127,8 +126,7 @@ void ShardDrivers::UpdatePeers() {
 
 void ShardDrivers::KeepCopyLeases(bool may_hold, MonoUs now) {
   SharedLeases& shared = context_->shared_state->copy_leases;
-  const bool wants = may_hold && now.value() < shared.wanted_until_us &&
-                     context_->cluster_map.Has(kFeatureShardCalls);
+  const bool wants = may_hold && now.value() < shared.wanted_until_us;
   if (!wants) {
     if (!std::exchange(renew_at_, std::nullopt).has_value()) return;
     for (GroupDriver& groups : groups_) groups.copy_leases().ReturnAll(now, this);

@@ -1,7 +1,6 @@
 #include "node/replicas/vnode_writer.h"
 
 #include "available/shard_routes.h"
-#include "base/cluster_version.h"
 #include "base/memory.h"
 
 namespace torc::cluster {
@@ -55,12 +54,10 @@ size_t VnodeWriter::Work(size_t caller) {
 
 // What clients wait for goes from shard to shard. The rest takes the bus, where it cannot delay Raft.
 void VnodeWriter::Send(const VnodeBatch& batch, bool receipts) {
-  const bool may_stream = context_.cluster_map.Has(kFeatureVnodes);
   for (const available::Frame& frame : batch.frames) {
     if (frame.is_receipt != receipts) continue;
     const std::optional<size_t> shard = LikelyReceiverOf(frame, shard_);
-    if (may_stream && shard &&
-        streamed_bytes_ + frame.payload.size() <= available::kMessageBytesGoal &&
+    if (shard && streamed_bytes_ + frame.payload.size() <= available::kMessageBytesGoal &&
         outbox_.SendIfNear(frame.to, *shard, streamed_.assign(kStreamMark).append(frame.payload))) {
       streamed_bytes_ += frame.payload.size();
       continue;

@@ -240,7 +240,9 @@ void DeclareLiveOptions(ConfigRegistry& config, LiveOptions* options) {
                  &options->replace_after_s);
   config.Integer({.name = "cluster-heal-after", .min = 0, .max = kReplaceAfterMax},
                  &options->heal_after_s);
-  config.Integer({.name = "cluster-version-max", .min = 1, .max = kUsualLiveOptions.version_max},
+  config.Integer({.name = "cluster-version-max",
+                  .min = std::to_underlying(ClusterVersion::kOldest),
+                  .max = kUsualLiveOptions.version_max},
                  &options->version_max);
   config.Enum({.name = "read-copies"}, kReadCopies, &options->reads.copies);
   config.Integer({.name = "read-max-age", .min = ReadLevel::kAnyAge, .max = INT32_MAX},

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/cluster_version.h"
 #include "node/driver_bug.h"
 #include "node/txn/participant.h"
 #include "node/wire/txn_times.h"
@@ -75,8 +74,7 @@ void Participant::Prepare(const CallMessage& request, CallMessage answer) {
   Hold& hold = found->second;
   Void(request, &hold);
   const bool has_primary = request.kind == CallMessage::Kind::kRun || !request.parts.empty();
-  const bool keeps_reads = has_primary && !IsPlanted(DriverBug::kReadLocksGivenUp) &&
-                           state().map().Has(kFeatureShardCalls);
+  const bool keeps_reads = has_primary && !IsPlanted(DriverBug::kReadLocksGivenUp);
   const LockRequest reads = keeps_reads ? TakeReads(&hold) : LockRequest();
   answer.has_effects = !hold.effects.empty() || !reads.empty();
   if (!answer.has_effects) {

@@ -4,7 +4,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/cluster_version.h"
 #include "store/workload/key_sample.h"
 
 namespace torc::cluster {
@@ -85,7 +84,7 @@ void CopyTouches::Add(DbIndex db, const KeyRef& key, const Entry* entry, MonoUs 
 void CopyTouches::AddKept(MonoUs now) {
   const ClusterMap& map = state_->map();
   for (const S3Fifo::Arrival& kept : state_->keyspace().pools().s3_fifo().TakeKept()) {
-    if (!map.Has(kFeatureShardCalls) || kept.partition >= map.replicas.size()) return;
+    if (kept.partition >= map.replicas.size()) return;
     for (const uint16_t node : map.replicas[kept.partition]) {
       if (!map.nodes[node].myself && !map.nodes[node].failed)
         AddFor(node, DbIndex(kept.db), {{}, kept.hash, PartitionId(kept.partition)},

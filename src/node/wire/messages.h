@@ -39,7 +39,7 @@ std::optional<std::string_view> DecodeAvailable(std::string_view bytes);
 // shrink (shared_eviction.h).
 std::string EncodeRoom(int64_t room_bytes);
 std::optional<int64_t> DecodeRoom(std::string_view bytes);
-// A node tells a leader by how much it is above its maxdisk. Earlier releases ignore it.
+// A node tells a leader by how much it is above its maxdisk.
 std::string EncodeDiskExcess(uint64_t excess_bytes);
 std::optional<uint64_t> DecodeDiskExcess(std::string_view bytes);
 // A node above its maxmemory asks the leaders to hold writers back, or to let them go on.

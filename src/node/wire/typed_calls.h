@@ -119,7 +119,7 @@ struct TouchedKeys {
     uint64_t hash;
     uint32_t db;
     uint16_t partition;
-    // 0 or 1. An earlier release takes it for the upper half of the partition, and so skips a miss.
+    // 0 or 1
     uint16_t was_missed;
     bool operator==(const Key&) const = default;
   };

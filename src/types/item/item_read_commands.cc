@@ -1,6 +1,5 @@
 // MC.GET, MC.GETS, MC.GAT, MC.VIVIFY: the commands that return an item.
 
-#include "base/cluster_version.h"
 #include "command/pool/fill_read.h"
 #include "command/value_type.h"
 #include "memcached/item_reply.h"
@@ -44,7 +43,7 @@ constexpr CommandSpec kMcGet = {.name = "mc.get",
 bool MayMark(const CommandContext& context) {
   const CommandGate& gate = context.services.process->gate;
   return !context.session.reads_copy && gate.replication_refusal.empty() &&
-         gate.log_failure.empty() && context.services.MayUse(kFeatureItems);
+         gate.log_failure.empty();
 }
 
 // Whether this client gets the right to recache: it is the first to find the item stale, or with R
@@ -116,7 +115,6 @@ void Fetch(CommandContext& context, ArgCursor /*args*/) {
       (flags.Has('N') && !context.command.Has(kDenyOom))) {
     return context.reply.Error("ERR invalid flag");
   }
-  if (context.command.Has(kWrite) && RefuseUntilUpgraded(context, kFeatureItems)) return;
   Entry* const entry = context.Read(access.key(), CommandContext::Touch::kNo);
   if (entry != nullptr && entry->type() == ValueType::kString) {
     return FetchExisting(context, access, entry);

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <string>
 
-#include "base/cluster_version.h"
 #include "base/text.h"
 #include "command/context.h"
 #include "command/value_type.h"
@@ -20,8 +19,8 @@ namespace {
 constexpr ItemUse kWithoutValue = {.hides_value = true};
 
 // Parses the flags and finds the key. False if an error has been replied.
-bool BeginWrite(CommandContext& context, ItemAccess& access) {
-  if (!access.ParseFlags() || RefuseUntilUpgraded(context, kFeatureItems)) return false;
+bool BeginWrite(ItemAccess& access) {
+  if (!access.ParseFlags()) return false;
   access.Find();
   return true;
 }
@@ -78,7 +77,7 @@ void Concatenate(CommandContext& context, ItemAccess& access, std::string_view m
 
 void McSet(CommandContext& context, ArgCursor /*args*/) {
   ItemAccess access(context);
-  if (!BeginWrite(context, access)) return;
+  if (!BeginWrite(access)) return;
   const memcached::MetaFlags& flags = access.flags();
   const std::string_view value = context.argv[3];
   if (flags.Has('M') && !memcached::IsStoreMode(flags.mode)) {
@@ -107,7 +106,7 @@ constexpr CommandSpec kMcSet = {
 // With x the item stays without its value, and with I it is stale until somebody recaches it.
 void McDel(CommandContext& context, ArgCursor /*args*/) {
   ItemAccess access(context);
-  if (!BeginWrite(context, access)) return;
+  if (!BeginWrite(access)) return;
   const memcached::MetaFlags& flags = access.flags();
   if (!access.is_taken()) context.NoteDeleted(access.key());
   const bool keeps_key = flags.Has('I') || flags.Has('x');
@@ -141,7 +140,7 @@ constexpr CommandSpec kMcDel = {.name = "mc.del",
 // The number is unsigned: an increment wraps at 64 bits, and a decrement stops at 0.
 void McIncr(CommandContext& context, ArgCursor /*args*/) {
   ItemAccess access(context);
-  if (!BeginWrite(context, access)) return;
+  if (!BeginWrite(access)) return;
   const memcached::MetaFlags& flags = access.flags();
   if (!memcached::IsArithmeticMode(flags.mode)) return context.reply.Error("ERR invalid mode");
   uint64_t number = flags.initial;
@@ -190,7 +189,7 @@ void McMark(CommandContext& context, ArgCursor args) {
                              .marks = static_cast<uint8_t>(marks)};
   if (!cas) args.Fail(errors::kNotInteger);
   if (header.empty()) args.Fail("ERR flags, CAS value and marks are all 0");
-  if (!args.Done(context.reply) || RefuseUntilUpgraded(context, kFeatureItems)) return;
+  if (!args.Done(context.reply)) return;
   PassCas(header.cas, context.time_of_day());
   access.Find();
   if (access.string() == nullptr) return context.reply.Null();

@@ -126,8 +126,7 @@ void JsonEdit::AppendText(JsonLocation string, std::string_view text) {
 }
 
 bool JsonEdit::Refuse() const {
-  if (ok())
-    return entry_ == nullptr && has_changed_ && RefuseUntilUpgraded(*context_, kFeatureJson);
+  if (ok()) return false;
   context_->reply.Error(error_);
   return true;
 }

@@ -2,7 +2,6 @@
 
 #include "types/json/json_type.h"
 
-#include "base/cluster_version.h"
 #include "base/hash.h"
 #include "persist/rdb_format.h"
 #include "types/json/json.h"
@@ -41,7 +40,6 @@ bool RelocateJson(Entry* entry, BlockMover& mover, uint64_t* /*place*/, size_t /
 
 const TypeOps kJsonType = {
     .name = "json",
-    .cluster_feature = kFeatureJson,
     .kind_name = [](const Entry&) { return std::string_view("ReJSON-RL"); },
     .encoding = [](const Entry&) { return std::string_view("raw"); },
     .free_value = [](Entry* entry) { ReleaseJsonChunk(JsonChunkOf(*entry)); },

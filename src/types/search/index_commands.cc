@@ -41,7 +41,6 @@ std::string_view RefusalByCluster(const CommandContext& context, const IndexReco
 // Replies either way.
 bool PutRecord(CommandContext& context, IndexRecord record,
                ShardIndexes::Existing existing = ShardIndexes::Existing::kScanned) {
-  if (RefuseUntilUpgraded(context, kFeatureIndexes)) return false;
   if (const std::string_view refusal = RefusalByCluster(context, record); !refusal.empty()) {
     context.reply.Error(refusal);
     return false;
@@ -255,9 +254,7 @@ void ChangeDictionary(CommandContext& context, ArgCursor args) {
   const ClusterInterface* const cluster = context.services.cluster;
   if (cluster != nullptr && !cluster->cluster_map().founded)
     return context.reply.Error(errors::kClusterDown);
-  if (RefuseUntilUpgraded(context, kFeatureIndexes) ||
-      RefuseBadWords(context, context.argv.subspan(1), Dictionaries::kWordBytesMax))
-    return;
+  if (RefuseBadWords(context, context.argv.subspan(1), Dictionaries::kWordBytesMax)) return;
   Dictionaries& dictionaries = Indexes::Of(context.services).dictionaries();
   const Dictionaries::Name name(context.session.db, args.Next());
   Dictionaries::Words words;

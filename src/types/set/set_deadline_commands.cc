@@ -41,7 +41,7 @@ void Saddex(CommandContext& context, ArgCursor args) {
   if (deadline_ms == context.time_of_day().value()) args.Fail(errors::InvalidExpireTime("saddex"));
   const Argv members = args.Rest();
   if (members.empty()) args.FailSyntax();
-  if (!args.Done(context.reply) || RefuseUntilUpgraded(context, kFeaturePools)) return;
+  if (!args.Done(context.reply)) return;
   const WritableSet set = WriteSet(context, key);
   if (set.wrong_type || !CheckCompactSizes(context, members)) return;
 
@@ -109,7 +109,7 @@ void ExpireParts(CommandContext& context, ArgCursor args, ExpiryUnit unit) {
   const int64_t deadline_ms =
       FieldDeadline(args.Next(), unit, context.time_of_day(), context.command.spec.name, args);
   const Argv parts = args.Rest();
-  if (!args.Done(context.reply) || RefuseUntilUpgraded(context, kFeaturePools)) return;
+  if (!args.Done(context.reply)) return;
   const Keyspace::Found found = context.Write(key);
   if (found && found.entry->type() == ValueType::kSet)
     return SetMemberDeadlines(context, {.key = key, .found = found}, deadline_ms, parts);

@@ -66,7 +66,6 @@ bool SketchKey::Store(std::optional<PagedBytes> bytes) {
     context.reply.Error(kNoRoomForSketch);
     return false;
   }
-  if (RefuseUntilUpgraded(context, kFeatureSketches)) return false;
   Keyspace& owner = context.Owner(key_);
   if (exists()) {
     TakeImage();

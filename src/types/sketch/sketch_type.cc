@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "base/cluster_version.h"
 #include "base/hash.h"
 #include "base/memory.h"
 #include "persist/rdb_format.h"
@@ -51,7 +50,6 @@ void CopySketch(const Entry& from, Entry* to) {
 
 const TypeOps kSketchType = {
     .name = "sketch",
-    .cluster_feature = kFeatureSketches,
     .kind_name = SketchKindName,
     .encoding = [](const Entry&) { return std::string_view("raw"); },
     .free_value = [](Entry* entry) { delete &SketchBytesOf(*entry); },

@@ -43,7 +43,6 @@ void Sugadd(CommandContext& context, ArgCursor args) {
   if (!args.Done(context.reply)) return;
   Entry* entry = context.Write(key).entry;
   if (RefuseOtherType(context, entry, ValueType::kSuggestions)) return;
-  if (entry == nullptr && RefuseUntilUpgraded(context, kFeatureIndexes)) return;
   if (const Suggestion* const old = entry == nullptr ? nullptr : SuggestionsOf(*entry).Find(text)) {
     if (increments) score += old->score();
     if (!payload) payload = old->payload();

@@ -8,7 +8,6 @@
 #include <string>
 #include <utility>
 
-#include "base/cluster_version.h"
 #include "base/hash.h"
 #include "persist/rdb_format.h"
 #include "persist/rdb_modules.h"
@@ -110,7 +109,6 @@ bool RelocateSuggestions(Entry* entry, BlockMover& mover, uint64_t* place, size_
 
 const TypeOps kSuggestionsType = {
     .name = "suggestions",
-    .cluster_feature = kFeatureIndexes,
     .kind_name = [](const Entry&) { return std::string_view("trietype0"); },
     .encoding = [](const Entry&) { return std::string_view("raw"); },
     .free_value = [](Entry* entry) { delete &SuggestionsOf(*entry); },

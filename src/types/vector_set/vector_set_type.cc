@@ -4,7 +4,6 @@
 
 #include <bit>
 
-#include "base/cluster_version.h"
 #include "base/hash.h"
 #include "persist/rdb_format.h"
 #include "types/vector_set/vector_set.h"
@@ -34,7 +33,6 @@ void CopyVectorSet(const Entry& from, Entry* to) {
 
 const TypeOps kVectorSetType = {
     .name = "vectorset",
-    .cluster_feature = kFeatureIndexes,
     .encoding = [](const Entry&) { return std::string_view("raw"); },
     .free_value = [](Entry* entry) { delete &VectorSetOf(*entry); },
     .copy_value = CopyVectorSet<VectorSet::CopyKind::kIndependent>,

@@ -104,7 +104,6 @@ void Vadd(CommandContext& context, ArgCursor args) {
   const auto vector = VectorCoding(addition.shape).Encode(std::move(addition.values), &record);
   if (!vector) return context.reply.Error(kInvalidVector);
   if (entry == nullptr) {
-    if (RefuseUntilUpgraded(context, kFeatureIndexes)) return;
     Keyspace& owner = context.Owner(key);
     entry = owner.Put(context.session.db, key, {},
                       {.type = ValueType::kVectorSet,

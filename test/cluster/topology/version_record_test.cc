@@ -2,7 +2,6 @@
 
 #include <doctest/doctest.h>
 
-#include "cluster/topology/former_versions.h"
 #include "cluster/topology/node_metadata.h"
 
 namespace torc::cluster {
@@ -31,58 +30,46 @@ class VersionedTopology {
 
 TEST_CASE("the version is recorded once every member has offered it") {
   VersionedTopology topology;
-  topology.Offer(1, ClusterVersion::k4);
-  topology.Offer(2, ClusterVersion::k4);
-  CHECK_FALSE(topology.Raises());
-  topology.Offer(3, ClusterVersion::k2);
-  CHECK(VersionOf(topology.state) == ClusterVersion::k2);
-  CHECK(topology.Raises());
-  CHECK(RecordedVersion(topology.state) == ClusterVersion::k2);
+  topology.Offer(1, ClusterVersion::k5);
+  topology.Offer(2, ClusterVersion::k5);
   CHECK_FALSE(topology.Raises());
   topology.Offer(3, ClusterVersion::k4);
+  CHECK(VersionOf(topology.state) == ClusterVersion::k4);
+  CHECK_FALSE(topology.Raises());
+  topology.Offer(3, ClusterVersion::k5);
   CHECK(topology.Raises());
-  CHECK(RecordedVersion(topology.state) == ClusterVersion::k4);
+  CHECK(RecordedVersion(topology.state) == ClusterVersion::k5);
+  CHECK_FALSE(topology.Raises());
 }
 
 TEST_CASE("neither a lower offer nor a late proposal lowers the version") {
   VersionedTopology topology;
-  topology.OfferAll(ClusterVersion::k2);
-  const std::optional<TopologyCommand> late = RaiseVersion(topology.state);
-  REQUIRE(late.has_value());
-  topology.OfferAll(ClusterVersion::k4);
+  topology.OfferAll(ClusterVersion::k5);
   REQUIRE(topology.Raises());
-  topology.state.Apply(late.value_or(TopologyCommand()));
-  topology.OfferAll(ClusterVersion::k1);
-  CHECK(VersionOf(topology.state) == ClusterVersion::k4);
+  topology.state.Apply(
+      {.kind = TopologyCommand::Kind::kSetPolicy, .name = "version/4", .bytes = "1"});
+  topology.OfferAll(ClusterVersion::k4);
+  CHECK(VersionOf(topology.state) == ClusterVersion::k5);
 }
 
 TEST_CASE("a dead node does not hold the version back") {
   VersionedTopology topology;
-  topology.OfferAll(ClusterVersion::k4);
-  topology.Offer(3, ClusterVersion::k1);
+  topology.OfferAll(ClusterVersion::k5);
+  topology.Offer(3, ClusterVersion::k4);
   CHECK_FALSE(topology.Raises());
   topology.state.Apply({.kind = TopologyCommand::Kind::kSetStatus,
                         .nodes = {{.id = NodeId(3), .status = NodeStatus::kDead}}});
   CHECK(topology.Raises());
-  CHECK(VersionOf(topology.state) == ClusterVersion::k4);
+  CHECK(VersionOf(topology.state) == ClusterVersion::k5);
 }
 
-TEST_CASE("a version that hellos cannot tell is used but not recorded") {
-  VersionedTopology topology;
-  topology.OfferAll(ClusterVersion::k3);
-  CHECK(topology.Raises());
-  CHECK(VersionOf(topology.state) == ClusterVersion::k3);
-  CHECK(RecordedVersion(topology.state) == ClusterVersion::k2);
-}
-
-TEST_CASE("metadata without a number has the version of its feature bits") {
-  for (const ClusterVersion version :
-       {ClusterVersion::k1, ClusterVersion::k2, ClusterVersion::k3}) {
-    std::string bytes = ShowNodeMetadata(NodeId(1), {.rests = true, .version = version}).bytes;
-    bytes.pop_back();
-    CHECK(DecodeNodeMetadata(bytes) == NodeMetadata{.rests = true, .version = version});
-  }
-  CHECK(FrameVersionOf(ClusterVersion::k4) > FrameVersionOf(ClusterVersion::k3));
+TEST_CASE("stored metadata without a version, or with a former one, has the oldest") {
+  std::string bytes = ShowNodeMetadata(NodeId(1), {.rests = true}).bytes;
+  const NodeMetadata expected{.rests = true, .version = ClusterVersion::kOldest};
+  bytes.back() = 2;
+  CHECK(DecodeNodeMetadata(bytes) == expected);
+  bytes.pop_back();
+  CHECK(DecodeNodeMetadata(bytes) == expected);
 }
 
 }  // namespace

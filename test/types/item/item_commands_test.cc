@@ -7,7 +7,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/cluster_version.h"
 #include "store/undo_log.h"
 #include "support/engine_harness.h"
 
@@ -135,20 +134,6 @@ TEST_CASE("DUMP keeps the header of values of every size, packed or not") {
       CHECK(engine.Run("STRLEN copy") == std::to_string(size_bytes));
     }
   }
-}
-
-TEST_CASE("nothing is marked while a member of the cluster lacks items") {
-  EngineHarness engine;
-  engine.Run("SET k v");
-  engine.TakeEffects();
-  const ClusterVersion cluster_version = ClusterVersion::k1;
-  engine.shard().services().cluster_version = &cluster_version;
-  for (const std::string_view write : {"MC.SET k F1 v", "MC.MARK k 1 0 0", "MC.VIVIFY other N0"}) {
-    CHECK(engine.Run(write).find("upgrade all nodes first") != std::string::npos);
-  }
-  CHECK(CasOf(engine, "k") != CasOf(engine, "k"));
-  CHECK(engine.TakeEffects().empty());
-  engine.shard().services().cluster_version = nullptr;
 }
 
 }  // namespace

@@ -6,7 +6,6 @@
 #include <string>
 #include <utility>
 
-#include "base/cluster_version.h"
 #include "support/engine_harness.h"
 
 namespace torc {
@@ -206,20 +205,6 @@ TEST_CASE("RESP3 has booleans and maps, and only a change is an effect") {
   engine.Run("BF.ADD b other");
   watcher.Run("MULTI");
   CHECK(watcher.Run("EXEC") == "(nil)");
-}
-
-TEST_CASE("no sketch is made while a member of the cluster could not apply it") {
-  EngineHarness engine;
-  engine.Run("BF.ADD b a");
-  const std::string payload = engine.Ask("DUMP b").text;
-  const ClusterVersion cluster_version = ClusterVersion::k1;
-  engine.shard().services().cluster_version = &cluster_version;
-  for (const std::string& reply : {engine.Run("CF.ADD k a"), engine.Run("TOPK.RESERVE k 3"),
-                                   engine.RunArgs({"RESTORE", "k", "0", payload})}) {
-    CHECK(reply.ends_with("upgrade all nodes first"));
-  }
-  CHECK(engine.Run("EXISTS k") == "0");
-  engine.shard().services().cluster_version = nullptr;
 }
 
 TEST_CASE("a filter does not grow beyond maxmemory, and its copy takes the same items") {
