@@ -16,8 +16,8 @@ import unittest
 import urllib.request
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
-from cluster_under_test import Client  # noqa: E402
 from free_ports import free_port  # noqa: E402
+from linked_case import LinkedCase  # noqa: E402
 from replicas import Node, await_that  # noqa: E402
 from server_under_test import take_flags  # noqa: E402
 from standalone_cluster import StandaloneCluster  # noqa: E402
@@ -45,12 +45,7 @@ def python_with_redis():
     return None
 
 
-class Named(unittest.TestCase):
-    def link(self, port):
-        link = Client(port, 60)
-        self.addCleanup(link.close)
-        return link
-
+class Named(LinkedCase):
     @staticmethod
     def offer(link, *commands):
         """Many names are refused, with errors that need not be UTF-8."""
