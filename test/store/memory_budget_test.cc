@@ -148,7 +148,7 @@ TEST_CASE("buffers do not count, unless they are claimed or become values") {
   char* const value = buffer.GiveAway();
   CHECK(budget.ExcessBytes() > 18 * kMiB);
   Free(value);
-  CHECK(budget.ExcessBytes(90 * kMiB) == 0);
+  CHECK(budget.ExcessBytes() == 0);
 }
 
 // Takes blocks of all sizes while its budget lets it, and gives some back.
