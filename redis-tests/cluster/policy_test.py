@@ -116,6 +116,8 @@ class Absence(ClusterTest):
         lost.start()
         self.until(lambda: "away for longer than cluster-tombstone-grace" in lost.log(), 30, self.cluster.logs)
         self.cluster.wait_placed()
+        # The sum alone is also right before the first key has moved to it.
+        self.until(lambda: all(client.call("EXISTS", f"cart:{i}") for i in range(40)), 30)
         self.until(lambda: sum(int(node.figures("INFO")["available_items"]) for node in self.cluster.nodes) == 3 * 40, 30)
         self.assertEqual({client.call("GET", f"cart:{i}") for i in range(40)}, {b"1"})
 
