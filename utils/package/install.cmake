@@ -21,8 +21,8 @@ if(TORC_SERVER)
   install(DIRECTORY utils/monitoring DESTINATION ${CMAKE_INSTALL_DATADIR}/torc COMPONENT server)
   install(PROGRAMS utils/torc-admin utils/import utils/backup utils/plan DESTINATION ${CMAKE_INSTALL_DATADIR}/torc
     COMPONENT server)
-  install(DIRECTORY utils/lib/copying utils/lib/backup utils/lib/operating DESTINATION ${CMAKE_INSTALL_DATADIR}/torc/lib
-    COMPONENT server PATTERN __pycache__ EXCLUDE)
+  install(DIRECTORY utils/lib/copying utils/lib/backup utils/lib/operating utils/lib/planning
+    DESTINATION ${CMAKE_INSTALL_DATADIR}/torc/lib COMPONENT server PATTERN __pycache__ EXCLUDE)
   file(RELATIVE_PATH to_admin ${CMAKE_INSTALL_FULL_BINDIR} ${CMAKE_INSTALL_FULL_DATADIR}/torc/torc-admin)
   file(CREATE_LINK ${to_admin} ${PROJECT_BINARY_DIR}/package/torc-admin SYMBOLIC)
   install(FILES ${PROJECT_BINARY_DIR}/package/torc-admin DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT server)
