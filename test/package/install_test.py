@@ -78,8 +78,13 @@ class Installed(unittest.TestCase):
             self.assertIn("usage:", run(os.path.join(self.prefix, "share", "torc", program), "--help"))
 
     def test_torc_admin_is_on_the_path_with_all_its_commands(self):
-        for command in ("status", "drain", "recover", "backup", "check", "restore", "import", "plan"):
+        for command in ("init", "status", "drain", "recover", "backup", "check", "restore", "import", "plan"):
             self.assertIn(f"usage: torc-admin {command} ", run(os.path.join(self.prefix, "bin", "torc-admin"), command, "--help"))
+
+    def test_torc_admin_init_finds_the_files_that_it_reads(self):
+        for purpose in ("cache", "webapp", "data"):
+            run(os.path.join(self.prefix, "bin", "torc-admin"), "init", "a.invalid", "b.invalid", "c.invalid", "--for", purpose,
+                "--folder", os.path.join(self.folder, purpose))
 
     def test_links_in_the_manual_and_between_all_pages_lead_to_installed_files(self):
         manual, monitoring = (os.path.join(self.prefix, "share", *parts)

@@ -21,8 +21,11 @@ if(TORC_SERVER)
   install(DIRECTORY utils/monitoring DESTINATION ${CMAKE_INSTALL_DATADIR}/torc COMPONENT server)
   install(PROGRAMS utils/torc-admin utils/import utils/backup utils/plan DESTINATION ${CMAKE_INSTALL_DATADIR}/torc
     COMPONENT server)
-  install(DIRECTORY utils/lib/copying utils/lib/backup utils/lib/operating utils/lib/planning
+  install(DIRECTORY utils/lib/copying utils/lib/backup utils/lib/operating utils/lib/planning utils/lib/provisioning
     DESTINATION ${CMAKE_INSTALL_DATADIR}/torc/lib COMPONENT server PATTERN __pycache__ EXCLUDE)
+  # torc-admin init reads these, and not the copies that an administrator may have edited.
+  install(FILES conf/cluster.conf conf/cache.conf conf/webapp.conf DESTINATION ${CMAKE_INSTALL_DATADIR}/torc/conf
+    COMPONENT server)
   file(RELATIVE_PATH to_admin ${CMAKE_INSTALL_FULL_BINDIR} ${CMAKE_INSTALL_FULL_DATADIR}/torc/torc-admin)
   file(CREATE_LINK ${to_admin} ${PROJECT_BINARY_DIR}/package/torc-admin SYMBOLIC)
   install(FILES ${PROJECT_BINARY_DIR}/package/torc-admin DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT server)

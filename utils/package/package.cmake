@@ -54,7 +54,7 @@ set(CPACK_COMPONENT_SERVICE_GROUP torc)
 set(CPACK_DEBIAN_TORC_PACKAGE_NAME torc)
 set(CPACK_DEBIAN_TORC_PACKAGE_SECTION database)
 set(CPACK_DEBIAN_TORC_PACKAGE_DEPENDS adduser)
-set(CPACK_DEBIAN_TORC_PACKAGE_RECOMMENDS "logrotate, python3")
+set(CPACK_DEBIAN_TORC_PACKAGE_RECOMMENDS "logrotate, openssl, python3")
 set(CPACK_DEBIAN_TORC_PACKAGE_SUGGESTS "redis-tools, python3-cryptography")
 set(CPACK_DEBIAN_TORC_PACKAGE_CONTROL_EXTRA ${debian}/postinst ${debian}/prerm ${debian}/postrm ${made}/conffiles)
 set(CPACK_DEBIAN_TORC_DESCRIPTION "Clients of Redis work with it as they are. It uses all cores of a machine,\n\

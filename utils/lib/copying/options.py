@@ -4,7 +4,9 @@ from __future__ import annotations
 import argparse
 import os
 import ssl
+from pathlib import Path
 
+from copying.cluster_folder import OPERATOR, FolderNodes
 from copying.link import Address, Login
 
 USUAL_PORT = 6379
@@ -36,8 +38,25 @@ def address(text: str) -> Address:
 
 
 def addresses(text: str) -> list[Address]:
-    """For argparse: HOST:PORT,HOST:PORT."""
-    return [address(part) for part in text.split(",")]
+    """For argparse: HOST:PORT,HOST:PORT, or a folder of torc-admin init."""
+    if not os.path.isdir(text):
+        if ":" not in text:
+            raise argparse.ArgumentTypeError(f"'{text}' is not HOST:PORT, and not a folder")
+        return [address(part) for part in text.split(",")]
+    try:
+        return FolderNodes(Path(text))
+    except OSError as error:
+        raise argparse.ArgumentTypeError(str(error)) from None
+
+
+def one_node(text: str) -> list[Address]:
+    """For argparse: the same, of a single node."""
+    if not os.path.isdir(text):
+        return [address(text)]
+    nodes = addresses(text)
+    if len(nodes) > 1:
+        raise argparse.ArgumentTypeError(f"'{text}' is a whole cluster: name one of the folders in its machines/")
+    return nodes
 
 
 def add_login(parser: argparse.ArgumentParser, side: str, place: str) -> None:
@@ -53,11 +72,18 @@ def add_login(parser: argparse.ArgumentParser, side: str, place: str) -> None:
     group.add_argument(prefix + "key", metavar="FILE")
 
 
-def login(options: argparse.Namespace, side: str, is_only_side: bool = False) -> Login:
-    """`is_only_side`: no other server is involved, so TORC_PASSWORD can only mean this one."""
+def login(options: argparse.Namespace, side: str, nodes: list[Address], is_only_side: bool = False) -> Login:
+    """`is_only_side`: no other server is involved, so TORC_PASSWORD can only mean this one.
+
+    If `nodes` come from a cluster's folder, that has what the options leave open: the authority, the operator, and the passwords.
+    """
     user, file, wants_tls, authority, certificate, key = (
         getattr(options, f"{side}_{what}" if side else what)
         for what in ("user", "password_file", "tls", "cacert", "cert", "key"))
+    if isinstance(nodes, FolderNodes):
+        user, authority = user or OPERATOR, authority or str(nodes.folder.authority_certificate)
+        if not file and nodes.folder.password_file(user).exists():
+            file = str(nodes.folder.password_file(user))
     context = _tls_context(authority, certificate, key) if wants_tls or authority or certificate else None
     password = os.environ.get(_variable(side), os.environ.get(_variable("")) if is_only_side else None)
     if file:

@@ -1,0 +1,1 @@
+"""What torc-admin init writes for the machines of a new cluster."""
