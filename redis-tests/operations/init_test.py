@@ -80,13 +80,14 @@ class Running(InFolder):
         text = self.says(0, "rediss://", "init", *LOCAL, "--for", purpose, "--memory", "256mb", "--port", str(self.port))
         self.tls = ssl.create_default_context(cafile=self.cluster / "ca.crt")
         self.tls.verify_flags |= ssl.VERIFY_X509_STRICT
-        self.start_as_told(text)
-        self.wait_safe()
+        self.do_as_told(text)
         return re.search(r"rediss://\S+", text)[0]
 
-    def start_as_told(self, text):
+    def do_as_told(self, text):
         for file in re.findall(r"^    torc-server (\S+) &$", text, re.M):
             self.start(file)
+        self.says(0, "The cluster is safe", *re.search(r"^    torc-admin (.*)", text, re.M)[1].split())
+        self.wait_settled()
 
     def start(self, file):
         host = Path(file).parent.name
@@ -103,7 +104,7 @@ class Running(InFolder):
                 self.fail("\n".join([self.admin("status", "torc-cluster")[1], *logs]))
             time.sleep(0.1)  # one step of a bounded poll
 
-    def wait_safe(self):
+    def wait_settled(self):
         count = len(self.nodes)
 
         def is_safe(host):
@@ -115,7 +116,6 @@ class Running(InFolder):
                 return False
             return (leaders, info.get("cluster_health"), info.get("cluster_partitions_moving")) == (count, "safe", "0")
         self.wait(lambda: all(map(is_safe, self.nodes)))
-        self.wait(lambda: self.admin("status", "torc-cluster")[0] == 0)
 
     def password(self, user):
         return (self.cluster / f"{user}.password").read_text().strip()
@@ -171,9 +171,8 @@ class Running(InFolder):
         self.wait(lambda: self.admin("status", "torc-cluster", "--user", "monitor")[0] == 3)
         self.assertEqual(self.ask("app", LOCAL[1], "MGET", *sessions), list(sessions.values()))
 
-        self.start_as_told(self.says(0, "joins", "init", "--add", "127.0.0.4"))
         self.start(f"torc-cluster/machines/{LOCAL[0]}/torc.conf")
-        self.wait_safe()
+        self.do_as_told(self.says(0, "joins", "init", "--add", "127.0.0.4"))
         self.assertEqual(self.ask("operator", "127.0.0.4", "CONFIG", "GET", "maxmemory")[1], b"%d" % (177 * 2**20))
 
         self.ask("app", "127.0.0.4", "FLUSHDB")

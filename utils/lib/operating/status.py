@@ -7,9 +7,10 @@ from __future__ import annotations
 
 import re
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 
 from copying.link import Address, Login, ReplyError
-from operating.node import EXIT_STATUS, Listed, Node, SingleServer, first_that_answers, print_table
+from operating.node import EXIT_STATUS, Failure, Listed, Node, SingleServer, first_that_answers, polls, print_table
 
 HEADINGS = ["node", "address", "state", "slots", "keys", "memory", "may stop"]
 ASKED_AT_ONCE = 32
@@ -19,6 +20,17 @@ TROUBLES = [("loading", "1", "down", "it is loading its keys"),
             ("aof_last_write_status", "err", "at_risk", "its append-only log cannot be written"),
             ("aof_last_bgrewrite_status", "err", "at_risk", "the last rewrite of its append-only log has failed"),
             ("rdb_last_bgsave_status", "err", "at_risk", "its last snapshot has failed")]
+
+
+def wait_until_safe(addresses: list[Address], login: Login, timeout_s: float) -> None:
+    """Returns after that time at the latest; of a single server, once it answers."""
+    for _ in polls(timeout_s):
+        with suppress(Failure, ConnectionError):
+            try:
+                if first_that_answers(addresses, login).health()["state"] == "safe":
+                    return
+            except SingleServer:
+                return
 
 
 def show(addresses: list[Address], login: Login) -> int:

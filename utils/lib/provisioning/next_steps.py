@@ -13,6 +13,7 @@ from provisioning.purpose import Purpose
 
 BUS_OFFSET = 10000
 COPY = "torc-init-copy"  # of a machine's folder, in the home folder there
+WAIT_S = 60
 EXAMPLE_MEMORY_BYTES = 8 * 2**30
 EXAMPLE_KEY_BYTES, EXAMPLE_VALUE_BYTES = 20, (100, 1000)
 
@@ -50,7 +51,9 @@ def how_to_start(cluster: ClusterFolder, hosts: list[str]) -> str:
                    f"{settings.standalone_port} to clients and to this machine, and {settings.http_port} to monitoring.\n"
                    "Install Torc's package on each machine. Then run:")
         commands = [_install_command(cluster, host) for host in hosts]
-    return _block(heading, [*commands, f"torc-admin status {shlex.quote(str(cluster.path))}"])
+    # The others are safe without a new node, so only that one can tell whether it has joined.
+    asked = cluster.path if hosts == settings.founders else cluster.machines / hosts[-1]
+    return _block(heading, [*commands, f"torc-admin status {shlex.quote(str(asked))} --wait {WAIT_S}"])
 
 
 def how_to_renew(cluster: ClusterFolder, hosts: list[str]) -> str:
