@@ -48,5 +48,7 @@ else
   for name in $files; do put "$name"; done
 fi
 
+# After several failed starts, systemd refuses the next for a while.
+systemctl reset-failed torc-server 2>/dev/null || true
 systemctl start torc-server || fail "the node does not start; journalctl -u torc-server and /var/log/torc say why"
 echo "The node runs. Its log is /var/log/torc/torc-server.log."
