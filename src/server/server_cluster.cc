@@ -18,6 +18,21 @@
 namespace torc {
 namespace {
 
+void NameClosedRelativePorts(const ServerOptions& server, int64_t tls_port,
+                             const cluster::ClusterOptions& options) {
+  const auto name = [](const char* line, bool is_relative, const char* base, int64_t base_port) {
+    if (!is_relative || base_port != 0) return;
+    Log(LogLevel::kWarning,
+        "%s has no effect: it is given as +N above %s, which is 0. Give it a number, or 0", line,
+        base);
+  };
+  name("http-port", server.http_port < 0, "port", server.port);
+  name("standalone-port", options.given_standalone_port.is_relative, "port", server.port);
+  name("sentinel-port", options.given_sentinel_port.is_relative, "port", server.port);
+  name("standalone-tls-port", options.given_standalone_tls_port.is_relative, "tls-port", tls_port);
+  name("sentinel-tls-port", options.given_sentinel_tls_port.is_relative, "tls-port", tls_port);
+}
+
 // Those that may be given as +N.
 Status ResolveFurtherPorts(int64_t port, int64_t tls_port, cluster::ClusterOptions* options) {
   const int64_t standalone_port = options->given_standalone_port.Above(port);
@@ -94,6 +109,7 @@ Status Server::CheckNothingIsPassedOver() {
 }
 
 Status Server::PrepareCluster() {
+  NameClosedRelativePorts(options_, tls_.port(), cluster_options_);
   TORC_RETURN_IF_ERROR(ResolveFurtherPorts(options_.port, tls_.port(), &cluster_options_));
   if (!cluster_options_.enabled) {
     if (cluster_options_.has_standalone_port()) {
