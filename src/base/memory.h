@@ -84,21 +84,31 @@ size_t TransitBytes();
 // AllocatedBytes without those in transit: what maxmemory limits.
 size_t CountedBytes();
 
-// Has some bytes of buffers count against maxmemory after all, such as a value that is arriving.
-class CountedClaim {
+// Adds so many bytes to those in transit, `kTimes` times, for as long as it lives.
+template <int64_t kTimes>
+class MemoryClaim {
  public:
-  CountedClaim() = default;
-  ~CountedClaim() { Set(0); }
-  CountedClaim(const CountedClaim&) = delete;
-  CountedClaim& operator=(const CountedClaim&) = delete;
+  MemoryClaim() = default;
+  explicit MemoryClaim(size_t bytes) { Set(bytes); }
+  MemoryClaim(MemoryClaim&& other) noexcept : bytes_(std::exchange(other.bytes_, 0)) {}
+  MemoryClaim& operator=(MemoryClaim&& other) noexcept {
+    std::swap(bytes_, other.bytes_);
+    return *this;
+  }
+  ~MemoryClaim() { Set(0); }
 
   void Set(size_t bytes) {
-    if (bytes != bytes_) CountInTransit(static_cast<int64_t>(std::exchange(bytes_, bytes) - bytes));
+    if (bytes != bytes_)
+      CountInTransit(kTimes * static_cast<int64_t>(bytes - std::exchange(bytes_, bytes)));
   }
 
  private:
   size_t bytes_ = 0;
 };
+// Has bytes that are in no Buffer count as in transit.
+using TransitClaim = MemoryClaim<1>;
+// Has some bytes of buffers count against maxmemory after all, such as a value that is arriving.
+using CountedClaim = MemoryClaim<-1>;
 
 // The process's CountedBytes, exact at each Sync and between them as far as the thread that
 // called it allocates and frees: reading costs a few loads, so it can be asked at every command.

@@ -30,16 +30,10 @@ size_t UnreadBytesOf(Connection& connection) {
   return request_bytes < kHugeBytes ? bytes : bytes + request_bytes;
 }
 
-// A connection does not count against maxmemory: maxclients bounds them.
-int64_t FixedBytes() {
-  return static_cast<int64_t>(sizeof(Connection) + Stream::allocated_bytes());
-}
-
 }  // namespace
 
 Connection* ClientTable::Add(Stream stream, ConnectionOwner* owner, ClientId id) {
   owner_ = owner;
-  CountInTransit(FixedBytes());
   auto connection = std::make_unique<Connection>(std::move(stream), owner);
   Connection* raw = connection.get();
   raw->session().id = id;
@@ -81,7 +75,6 @@ void ClientTable::Remove(Connection* connection) {
     SettleTraffic(connection->session());
   }
   connections_.erase(connection->session().id.value());
-  CountInTransit(-FixedBytes());
   count_.store(connections_.size(), std::memory_order_relaxed);
 }
 

@@ -256,6 +256,8 @@ class Connection final : public StreamHandler, public ClientSocket {
   // Its last large request is a write. Then its input is claimed: it counts against maxmemory.
   bool brings_data = false;
   CountedClaim input_claim;
+  // A connection does not count against maxmemory: maxclients bounds them.
+  TransitClaim own_claim{sizeof(Connection) + Stream::allocated_bytes()};
   TrafficWatch traffic;
   ReplyEstimate remote_replies;
   bool closing = false;    // its end waits until it may concern other shards

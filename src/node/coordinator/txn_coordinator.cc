@@ -28,13 +28,13 @@ uint64_t OriginOf(const ShardGroupsParts& parts) {
 }
 
 // What a read takes while it queues or is blocked, roughly. A crowd of them must not evict keys.
-int64_t TransitBytesOf(const TxnRequest& request) {
+size_t TransitBytesOf(const TxnRequest& request) {
   if (request.command->Has(kDenyOom) && !request.command->Has(kBlocking)) return 0;
   if (request.is_queue || RunsScript(*request.command)) return 0;
   size_t bytes = sizeof(CoordinatedCommand);
   for (const std::string& arg : request.items[0].args)
     bytes += sizeof(std::string) + (arg.size() < sizeof(std::string) / 2 ? 0 : arg.size());
-  return static_cast<int64_t>(bytes);
+  return bytes;
 }
 
 // Loading the code that is there changes nothing.
@@ -284,12 +284,11 @@ void TxnCoordinator::Add(uint64_t number, Session& client, TxnRequest request) {
   const Command& command = *request.command;
   if (command.Has(kWrite) || command.Has(kRunsQueue) || RunsScript(command))
     NoteWrite(client, std::nullopt, WriteCopies::kMost, state_->parts);
-  const int64_t transit_bytes = TransitBytesOf(request);
-  CountInTransit(transit_bytes);
+  TransitClaim claim(TransitBytesOf(request));
   commands_[number] = {
       std::make_unique<CoordinatedCommand>(&parts_, number, &client, std::move(request)),
       {},
-      transit_bytes};
+      std::move(claim)};
   ready_.insert(number);
 }  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): the map owns it
 
@@ -367,9 +366,7 @@ void TxnCoordinator::Advance(uint64_t number) {
   }
   if (next == CoordinatedCommand::Next::kOver) {
     entry.command->EndWait();
-    const int64_t transit_bytes = entry.transit_bytes;
     commands_.erase(found);
-    CountInTransit(-transit_bytes);
   } else if (next == CoordinatedCommand::Next::kAllShards) {
     needing_all_.insert(number);
   } else {

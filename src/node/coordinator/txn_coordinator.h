@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/memory.h"
 #include "node/coordinator/coordinated_command.h"
 #include "node/coordinator/script_trials.h"
 
@@ -56,7 +57,7 @@ class TxnCoordinator {
   struct Entry {
     std::unique_ptr<CoordinatedCommand> command;
     MonoUs due;
-    int64_t transit_bytes = 0;
+    TransitClaim claim;
   };
   struct Watches {
     std::shared_ptr<RemoteWatches> keys;

@@ -70,7 +70,7 @@ class OneRoundRead {
   int round_count_ = 0;
   uint64_t first_serial_ = 0;  // of this round's parts
   MonoUs began_at_;
-  MonoUs lost_at_;  // the round's answers no longer come
+  MonoUs lost_at_;  // from then on the round's answers count as lost
   MonoUs due_;
   std::vector<Part> parts_;
   std::vector<uint16_t> part_of_key_;

@@ -159,7 +159,7 @@ struct CallMessage {
     kAnswer,      // to kRun, kPrepare and kDecide
     kNodeAnswer,  // serial: of the kNodeCall. kLost: it has not run; answers: Step::stall
     kWaiting,     // to kKeep: the request waits for locks
-    // id: an interest whose key has changed, or with kLost one that its leader no longer has. If it is
+    // id: an interest whose key has changed, or with kLost one that its leader has lost. If it is
     // unknown, the answer is kDrop.
     kWake,
     // --- About the lease of a hot key (node/leases/)
