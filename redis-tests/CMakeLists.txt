@@ -100,6 +100,14 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
       --groups ${torc_differential_containers},string,bitmap,geo,stream,transaction,blocking)
     set_tests_properties(redis_differential_tier_${spill} PROPERTIES TIMEOUT 300)
   endforeach()
+  # Every value is packed between commands.
+  foreach(threads 1 4)
+    add_test(NAME redis_differential_packed_${threads} COMMAND differential --ours $<TARGET_FILE:torc-server>
+      --ours-arg --threads --ours-arg ${threads} --ours-arg --value-compression-debug-force --ours-arg yes
+      --peer ${TORC_REDIS_SERVER} --commands 15000 --epoch 3000 --log --reloads 1
+      --groups ${torc_differential_containers},string,bitmap,transaction)
+    set_tests_properties(redis_differential_packed_${threads} PROPERTIES TIMEOUT 300)
+  endforeach()
   add_test(NAME redis_defaults COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/persistence/defaults_test.py
     --server $<TARGET_FILE:torc-server>)
   foreach(file torc cluster cache webapp)

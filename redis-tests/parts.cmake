@@ -17,7 +17,7 @@ torc_label_black_box(long
 
 # Under ASan in CI: where memory changes hands, between threads, nodes, the tier and the files.
 torc_label_black_box(sanitizers
-  differential differential_threads_4 differential_tier_random differential_pauses_4 differential_newer_log
+  differential differential_threads_4 differential_tier_random differential_packed_4 differential_pauses_4 differential_newer_log
   differential_pubsub_threads memcached_differential copies_threads own_input_threads large_replies durability_kill_threads
   replication_faults released cluster_faults cluster_standalone_faults cluster_standalone_differential
   cluster_available_keys operations_effects operations_invalidation operations_noisy_client
@@ -33,6 +33,6 @@ torc_label_black_box(races
   operations_hot_keys operations_json operations_lead_change operations_read_lease operations_scan operations_scripts
   operations_shortcuts operations_sketches operations_thread_moves operations_waiter_order operations_audit streamed_copy
   operations_noisy_client operations_invalidation operations_pools operations_fills operations_user_limits operations_workload
-  operations_batches operations_long_scripts replication_faults)
+  operations_batches operations_long_scripts replication_faults differential_packed_4)
 
 torc_weigh_tests(${CMAKE_CURRENT_SOURCE_DIR}/weights.txt)

@@ -17,6 +17,7 @@ BALLAST_DB = 9
 LOGGED = ("bind 127.0.0.1", 'save ""', "appendonly yes", "aclfile users.acl", "repl-diskless-sync-delay 0",
           "repl-backlog-size 16mb")
 TIER = ("maxmemory 96mb", "maxdisk 1gb")
+PACKED = "value-compression-debug-force yes"
 KEY_TEXT = "0123456789abcdef" * 4
 
 
@@ -250,6 +251,8 @@ SETUPS = {
     "threads": lambda binary: OneServer(binary, threads=3),
     "tier": lambda binary: OneServer(binary, TIER),
     "encryption": lambda binary: OneServer(binary, (f'encryption-key-command "echo {KEY_TEXT}"',)),
+    "packed": lambda binary: OneServer(binary, (PACKED,), threads=2),
+    "cluster-packed": lambda binary: ShippedCluster(binary, "cluster.conf", (PACKED, "cluster-compare-interval 1")),
     "cluster.conf": lambda binary: ShippedCluster(binary, "cluster.conf"),
     "cache.conf": lambda binary: ShippedCluster(binary, "cache.conf"),
     "cluster-tier": lambda binary: ShippedCluster(

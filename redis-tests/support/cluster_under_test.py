@@ -134,7 +134,8 @@ class Cluster:
         ports = [node_port() for _ in range(count)]
         config = os.path.join(self.folder, "cluster.conf")
         with open(config, "w", encoding="utf-8") as file:
-            file.write("cluster-enabled yes\n")
+            # Tests fill memory with runs of one byte, which would pack to nothing. `lines` may turn it on again.
+            file.write("cluster-enabled yes\nvalue-compression no\n")
             file.write("bind 127.0.0.1\n" if hosts is None else "bind *\nprotected-mode no\ncluster-secret of-a-test\n")
             if has_list:
                 addresses = [hosts.address(i) if hosts else "127.0.0.1" for i in range(count)]

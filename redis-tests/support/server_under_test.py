@@ -2,6 +2,7 @@
 
 It listens on loopback on a port that is free, lives in a directory of its own, and is ended with the test.
 """
+import functools
 import os
 import shutil
 import signal
@@ -13,6 +14,11 @@ import time
 from free_ports import free_port
 
 
+@functools.cache
+def is_torc(binary):
+    return b"torc" in subprocess.run([binary, "--version"], capture_output=True, check=False).stdout.lower()
+
+
 class Server:
     """A server process; ready when it answers PING or asks for a password."""
 
@@ -21,6 +27,9 @@ class Server:
         self.directory = tempfile.mkdtemp(prefix="torc-cli-")
         self.log = open(os.path.join(self.directory, "log"), "wb")
         settings = [config] if config else ["--bind", "127.0.0.1", "--save", "", "--appendonly", "no", "--maxmemory", "0"]
+        if not config and is_torc(binary):
+            # Tests fill memory with runs of one byte, which would pack to nothing. `args` may turn it on again.
+            settings += ["--value-compression", "no"]
         self.process = subprocess.Popen(
             [binary, *settings, "--port", str(self.port), "--dir", self.directory, *args],
             stdout=self.log, stderr=subprocess.STDOUT, cwd=self.directory)

@@ -182,9 +182,11 @@ Status AofLoader::Replay() {
   shard_->Prefetch(prepared_);
   shard_->BeginBatch();
   Buffer& replies = session_.replies.bytes();
+  size_t bytes = 0;
   for (size_t i = 0; i < batch_.commands.size(); ++i) {
     const Argv argv = batch_.Args(batch_.commands[i]);
     if (prepared_[i].command == nullptr) return Refuse(argv);
+    for (const std::string_view word : argv) bytes += word.size();
     const size_t from = replies.size();
     shard_->Replay(session_, argv, prepared_[i]);
     if (replies.size() > from && replies.data()[from] == '-') {
@@ -192,6 +194,8 @@ Status AofLoader::Replay() {
     }
   }
   session_.replies.Consume(replies.size());
+  const std::vector<Keyspace*>& shards = shard_->services().process->dataset->shards();
+  for (Keyspace* shard : shards) shard->packing().NoteLoaded(bytes / shards.size());
   return Status::Ok();
 }
 

@@ -139,6 +139,8 @@ class CompactView {
   uint8_t tag() const { return header_ == nullptr ? 0 : header_->tag; }
   // What the block costs the allocator.
   size_t allocated_bytes() const;
+  // All elements as they are encoded.
+  std::string_view encoded() const { return {reinterpret_cast<const char*>(data()), size_bytes()}; }
 
   Place Begin() const { return 0; }
   Place End() const { return size_bytes(); }
@@ -255,6 +257,14 @@ class CompactBlock {
   static CompactBlock New(uint8_t tag, const Needles&... needles) {
     CompactBlock block;
     block.InsertAll(0, needles...);
+    block.header_->tag = tag;
+    return block;
+  }
+  // A block of `count` elements, of what CompactView::encoded has given. It must not be empty.
+  static CompactBlock FromEncoded(uint8_t tag, std::string_view encoded, uint32_t count) {
+    CompactBlock block;
+    const auto size = static_cast<uint32_t>(encoded.size());
+    std::memcpy(block.Splice(0, 0, size, static_cast<int32_t>(count)), encoded.data(), size);
     block.header_->tag = tag;
     return block;
   }

@@ -66,6 +66,7 @@ class RecordTrie {
   ~RecordTrie() { Unref(root_); }
   RecordTrie Clone() const;
 
+  uint64_t hash_seed() const { return seed_; }
   uint64_t size() const { return size_; }
   // Memory of all nodes, those shared with clones included.
   size_t size_bytes() const { return node_bytes_; }

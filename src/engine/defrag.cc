@@ -41,13 +41,15 @@ int64_t Defrag::WantedPercent() const {
   if (stats.active_bytes <= stats.allocated_bytes || stats.allocated_bytes == 0) return 0;
   const auto waste = static_cast<int64_t>(stats.active_bytes - stats.allocated_bytes);
   const int64_t percent = waste * 100 / static_cast<int64_t>(stats.allocated_bytes);
-  if (percent < options_->threshold_lower) return 0;
+  constexpr int64_t kTidyPercent = 2;
+  const int64_t asked_percent = is_asked_ && percent >= kTidyPercent ? options_->cycle_max : 0;
+  if (percent < options_->threshold_lower) return asked_percent;
   constexpr size_t kHarmlessBytes = size_t{8} << 20;
   const size_t limit = budget_->limit_bytes();
   if (limit != 0 && stats.active_bytes > limit + limit / 10 + kHarmlessBytes &&
       std::cmp_greater(waste, kHarmlessBytes))
     return std::max(kUrgentPercent, options_->cycle_max);
-  if (waste < options_->ignore_bytes) return 0;
+  if (waste < options_->ignore_bytes || is_asked_) return asked_percent;
   const int64_t span = std::max<int64_t>(options_->threshold_upper - options_->threshold_lower, 1);
   const int64_t cycle_max = std::max(options_->cycle_max, options_->cycle_min);
   const int64_t above = std::min(percent - options_->threshold_lower, span);
@@ -65,6 +67,7 @@ void Defrag::EveryTick() {
   } else if (!was_running || now_ns - last_look_ns_ >= kNsPerSecond) {
     last_look_ns_ = now_ns;
     running_percent_ = WantedPercent();
+    is_asked_ &= running_percent_ > 0;
   }
   KeyspaceStats& stats = own_->stats();
   if (was_running) {
@@ -101,7 +104,9 @@ void Defrag::FinishWalk() {
   walk_kept_ = mover_.kept_blocks();
   allowance_ns_ = 0;
   last_look_ns_ = 0;  // whether another walk is wanted is found out at the next tick
-  if (moved <= all / kWorthAnotherPart) rests_until_ns_ = clock_->MonoNs() + rest_ns;
+  if (moved > all / kWorthAnotherPart) return;
+  rests_until_ns_ = clock_->MonoNs() + rest_ns;
+  if (std::exchange(is_asked_, false)) ReleaseThreadCache();
 }
 
 bool Defrag::WalkOn() {

@@ -51,6 +51,11 @@ class Defrag {
   }
   // `hz` times a second.
   void EveryTick();
+  // Many blocks were exchanged for smaller ones: walk, however few the bytes are that it wins.
+  void AskForWalk() {
+    is_asked_ = true;
+    rests_until_ns_ = 0;
+  }
   bool is_running() const { return running_percent_ > 0; }
 
  private:
@@ -78,6 +83,7 @@ class Defrag {
   BlockMover mover_;
   KeyspacePartitions::WalkPlace place_;
   std::deque<LargeValue> large_values_;
+  bool is_asked_ = false;  // until little waste is left
   int64_t running_percent_ = 0;
   int64_t allowance_ns_ = 0;  // what may still be spent until the next tick
   int64_t last_tick_ns_ = 0;

@@ -8,6 +8,7 @@
 #include "command/told_version.h"
 #include "engine/shard.h"
 #include "resp/double_text.h"
+#include "store/packing/dictionary_shelf.h"
 #include "types/search/search_settings.h"
 
 namespace torc {
@@ -56,6 +57,7 @@ void DeclareEviction(ConfigRegistry& config, EngineOptions* options) {
 }
 
 constexpr ConfigChoice kPackingChoices[] = {{"no", static_cast<int>(PackingKind::kNone)},
+                                            {"auto", static_cast<int>(PackingKind::kAuto)},
                                             {"lz4", static_cast<int>(PackingKind::kLz4)},
                                             {"zstd", static_cast<int>(PackingKind::kZstd)}};
 
@@ -63,6 +65,8 @@ void DeclarePacking(ConfigRegistry& config, ValueLimits* limits) {
   constexpr int64_t kBytesMin = 64;  // what is shorter may be an embstr, which clients know
   constexpr int64_t kBytesMax = int64_t{1} << 30;
   config.Enum({.name = "value-compression"}, kPackingChoices, &limits->packing);
+  config.YesNo({.name = "value-compression-debug-force", .hidden = true},
+               &limits->packing_is_forced);
   config.Memory({.name = "value-compression-min-bytes", .min = kBytesMin, .max = kBytesMax},
                 &limits->packing_bytes_min);
   config.Memory({.name = "value-compression-max-bytes", .min = kBytesMin, .max = kBytesMax},
@@ -111,6 +115,10 @@ void DeclareAccess(ConfigRegistry& config, EngineOptions* options) {
 }
 
 }  // namespace
+
+std::shared_ptr<DictionaryShelf> NewDictionaryShelf() {
+  return std::make_shared<DictionaryShelf>();
+}
 
 size_t MemoryLimitBytes(const EngineOptions& options) {
   if (options.memory_max >= 0) return static_cast<size_t>(options.memory_max);

@@ -101,6 +101,7 @@ Shard::Shard(EngineOptions* options, const CommandRegistry* commands, const Type
     RegisterAllInfo(process.services.info, &services_);
   }
   BeginTurn();
+  packing_.TellShelf();
   keyspace_.pools().workload().Start();
 }
 
@@ -223,6 +224,7 @@ bool Shard::Tick() {
     more |= TickPools(*clock_, keyspace_.partitions().twin());
     more |= TickWorkload();
     defrag_.EveryTick();
+    packing_.EveryTick(services_.process->shards.size());
     more |= services_.process->indexes->Work(services_);
   }
   keyspace_.expiry().SuspendExpiry(paused);
@@ -257,7 +259,7 @@ bool Shard::TickWorkload() {
 int64_t Shard::MsUntilTick() const {
   constexpr int64_t kRestMs = 1000;
   const bool works = keyspace_.graveyard().has_garbage() || defrag_.is_running() ||
-                     services_.process->pause.mode != PauseMode::kNone ||
+                     packing_.is_running() || services_.process->pause.mode != PauseMode::kNone ||
                      budget_.ExcessBytes() > 0 || services_.process->indexes->needs_tick() ||
                      !keyspace_.pools().is_counted() || keyspace_.pools().is_pressed();
   if (works) return 0;

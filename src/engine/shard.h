@@ -24,6 +24,7 @@
 #include "engine/background_work.h"
 #include "engine/defrag.h"
 #include "engine/eviction_peers.h"
+#include "engine/packing_pace.h"
 #include "features/pubsub/keyspace_notifier.h"
 #include "features/scripting/scripting.h"
 #include "resp/request_parser.h"
@@ -35,9 +36,11 @@
 
 namespace torc {
 
+std::shared_ptr<DictionaryShelf> NewDictionaryShelf();
+
 // Settings of the engine with their CONFIG declarations; one per process, shared by its shards.
 struct EngineOptions {
-  KeyspaceOptions keyspace;
+  KeyspaceOptions keyspace{.access = {}, .limits = {}, .dictionaries = NewDictionaryShelf()};
   EvictionOptions eviction;
   PoolRules pools{&keyspace};
   DefragOptions defrag;
@@ -189,7 +192,8 @@ class Shard {
   // The part of that which needs no other shard.
   bool StepOwn() {
     const bool evicts = eviction_.Continue();
-    return defrag_.Step() || evicts;
+    const bool packs = packing_.Step();
+    return defrag_.Step() || evicts || packs;
   }
   // A slice of each, once per turn; true if there is more to do at once.
   bool StepBackground() {
@@ -225,6 +229,7 @@ class Shard {
   MemoryBudget budget_;
   Eviction eviction_;
   Defrag defrag_;
+  PackingPace packing_{&budget_, &keyspace_, &defrag_, clock_};
   ShardEvictionPeers eviction_peers_{&services_};
   CommandStats stats_;
   CommandLog slowlog_;

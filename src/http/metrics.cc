@@ -131,7 +131,7 @@ class MetricsWriter {
     out_.Add("torc_pool_info", kGauge, label + "," + Label("policy", InfoPart(figures, "policy")),
              "1");
     out_.Add("torc_pool_resident_keys", kGauge, label, InfoPart(figures, "resident_keys"));
-    for (const std::string part : {"used_memory", "min_memory", "max_memory"})
+    for (const std::string part : {"used_memory", "plain_memory", "min_memory", "max_memory"})
       out_.Add("torc_pool_" + part + "_bytes", kGauge, label, InfoPart(figures, part));
     for (const PoolCounter& counter : kPoolCounters) {
       out_.Add("torc_pool_" + std::string(counter.name) + "_total", kCounter, label,

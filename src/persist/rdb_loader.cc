@@ -415,7 +415,7 @@ void RdbLoader::NoteCorrection(const std::string& what) {
 void RdbLoader::InsertPending(size_t count) {
   size_t at = 0;
   for (; at < count; ++at) {
-    const Pending& pending = pending_[at];
+    Pending& pending = pending_[at];
     if (options_.visit_key) [[unlikely]] {
       options_.visit_key(pending.db, *pending.entry);
       if (pending.entry->boxed()) first_shard_->ops(*pending.entry).free_value(pending.entry);
@@ -430,11 +430,16 @@ void RdbLoader::InsertPending(size_t count) {
       reader_->Fail(Format("key '%s' is there twice", ShownData(pending.key.text).c_str()));
       break;
     }
+    pending.entry = owner.packing().PackLoaded(pending.entry);
+    pending.key.text = pending.entry->key();
+    const size_t bytes_before = owner.usage().data_bytes();
     owner.Adopt(pending.db, pending.key, pending.entry);
+    const size_t loaded_bytes = owner.usage().data_bytes() - bytes_before;
     if (owner.tier() != nullptr && pending.db != kSystemDb) [[unlikely]] {
       owner.tier()->spiller().Relieve({pending.db, pending.key.partition, pending.entry});
       owner.tier()->spiller().WaitForDisk();
     }
+    owner.packing().NoteLoaded(loaded_bytes);
   }
   pending_.erase(pending_.begin(), pending_.begin() + static_cast<ptrdiff_t>(at));
 }

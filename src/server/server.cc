@@ -24,6 +24,7 @@
 #include "host/startup_pages.h"
 #include "host/usable_cores.h"
 #include "node/admin/cluster_checks.h"
+#include "store/packing/dictionary_shelf.h"
 #include "torc/version.h"
 
 namespace torc {
@@ -58,6 +59,7 @@ Status FollowLogOptions(const cluster::ClusterOptions& options, AofOptions* log)
 Server::Server() : types_(AllTypes()) {
   RegisterAllCommands(commands_);
   engine_options_.machine_memory_bytes = MachineMemoryBytes();
+  engine_options_.keyspace.limits.packing = PackingKind::kAuto;
   engine_options_.defrag.enabled = AllocatorTellsUse();
   engine_options_.memory_max = UsualMemoryLimit(engine_options_.machine_memory_bytes);
   DeclareEngineOptions(config_, &engine_options_);
@@ -113,6 +115,7 @@ Server::~Server() {
   replication_.reset();
   append_log_.reset();
   snapshots_.reset();
+  engine_options_.keyspace.dictionaries->set_runner({});
   disk_thread_.reset();
   other_shards_.reset();
   shard_loop_.reset();
@@ -340,6 +343,8 @@ Status Server::StartShards() {
 void Server::StartSnapshots() {
   disk_thread_ = std::make_unique<WorkThread>(
       loop_.get(), [this](std::function<void()> work) { RunAlone(std::move(work)); });
+  engine_options_.keyspace.dictionaries->set_runner(
+      [this](std::function<void()> training) { disk_thread_->Run(std::move(training), [] {}); });
   snapshots_ = std::make_unique<Snapshots>(
       Snapshots::Parts{.settings = &snapshot_settings_,
                        .services = &shard_->services(),

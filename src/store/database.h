@@ -43,7 +43,7 @@ class Keyspace;
 // its partition, but is never flushed, evicted, counted among the keys or put into a user's snapshot.
 inline constexpr DbIndex kSystemDb(INT32_MAX);
 
-// Is told of every change to the boxed values of one table, whatever its cause: a command, expiry,
+// Is told of every change to the boxed or packed values of one table, whatever its cause: a command, expiry,
 // eviction, undo or loading. It must not call back into the keyspace.
 class TableObserver {
  public:
@@ -72,6 +72,7 @@ struct DropPoolCensus {
   void operator()(PoolCensus* census) const;
 };
 class PoolTable;
+class DictionaryShelf;
 
 // Keys that are on disk and not in memory.
 struct ColdCounts {
@@ -109,6 +110,7 @@ struct PartitionTable : EntryTable {
   size_t parts_deadline_count = 0;          // of entries whose parts may have deadlines
   std::shared_ptr<TableObserver> observer;  // null: none. It moves with the table
   FiguresByType by_type;
+  PackedFigures packed;
   size_t outsized_bytes = 0;  // part of data_bytes: the OutsizedPart of each value
   std::unique_ptr<PoolCensus, DropPoolCensus> census;  // null: there are no pools
 };
@@ -150,7 +152,8 @@ struct KeyspaceOptions {
   bool shares_seed = false;  // all nodes of its cluster have it, also after a restart
   AccessClockOptions access;
   ValueLimits limits;
-  std::shared_ptr<const PoolTable> pools{};  // null: there are no rules
+  std::shared_ptr<const PoolTable> pools{};         // null: there are no rules
+  std::shared_ptr<DictionaryShelf> dictionaries{};  // null: no sweep packs values
 };
 
 // One numbered database of a shard.

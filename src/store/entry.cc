@@ -1,12 +1,14 @@
 #include "store/entry.h"
 
 #include "base/check.h"
+#include "store/packing/dictionary.h"
 
 namespace torc {
 
 size_t Entry::SizeFor(std::string_view key, const Shape& shape) {
   return kHeaderBytes + (shape.expiry_ms != kNoExpiry ? 8 : 0) +
-         (key.size() > kShortKeyBytesMax ? 4 : 0) + key.size() + shape.inline_bytes;
+         (key.size() > kShortKeyBytesMax ? 4 : 0) + key.size() + shape.inline_bytes +
+         (shape.packing ? sizeof(Packing) : 0);
 }
 
 Entry* Entry::New(std::string_view key, const Shape& shape) {
@@ -21,7 +23,8 @@ Entry* Entry::New(std::string_view key, const Shape& shape) {
                                   (shape.boxed ? kBoxed : 0));
   entry->set_clock(shape.clock);  // keeps the flags
   bytes[5] = long_key ? 0 : static_cast<uint8_t>(key.size());
-  const auto inline_bytes = static_cast<uint16_t>(shape.inline_bytes);
+  const auto inline_bytes =
+      static_cast<uint16_t>(shape.inline_bytes | (shape.packing ? kPacked : 0));
   std::memcpy(bytes + 6, &inline_bytes, sizeof(inline_bytes));
   if (has_expiry) entry->set_expiry_ms(shape.expiry_ms);
   const size_t key_at = entry->key_offset();
@@ -30,11 +33,23 @@ Entry* Entry::New(std::string_view key, const Shape& shape) {
     std::memcpy(bytes + key_at - 4, &size, sizeof(size));
   }
   if (!key.empty()) std::memcpy(bytes + key_at, key.data(), key.size());
+  if (shape.packing) [[unlikely]] {
+    std::memcpy(bytes + key_at + key.size() + shape.inline_bytes, &shape.packing, sizeof(Packing));
+    Dictionary::Retain(shape.packing.dictionary);
+  }
   return entry;
 }
 
 void Entry::Delete(Entry* entry) {
+  if (entry->is_packed()) [[unlikely]]
+    Dictionary::Release(entry->packing().dictionary);
   Free(entry, entry->size_bytes());
+}
+
+void Entry::NotePackedThoroughly() {
+  Packing thorough = packing();
+  thorough.is_thorough = 1;
+  std::memcpy(mutable_inline_value() + inline_bytes(), &thorough, sizeof(thorough));
 }
 
 Entry* Entry::Backed(Entry* entry, uint8_t row_class) {
@@ -47,7 +62,7 @@ Entry* Entry::Backed(Entry* entry, uint8_t row_class) {
     std::memcpy(longer->raw() + key_at + sizeof(key_size), entry->raw() + key_at,
                 entry->size_bytes() - key_at);
     longer->raw()[1] |= kLongKey;
-    Delete(entry);
+    Free(entry, entry->size_bytes());  // its reference to a dictionary has moved
     entry = longer;
   }
   entry->raw()[5] = row_class;
@@ -55,7 +70,7 @@ Entry* Entry::Backed(Entry* entry, uint8_t row_class) {
 }
 
 bool Entry::ResizeInline(size_t inline_bytes) {
-  if (inline_bytes > kInlineBytesMax) return false;
+  if (inline_bytes > kInlineBytesMax || is_packed()) return false;
   const size_t old_size = size_bytes();
   const size_t new_size = value_offset() + inline_bytes;
   if (new_size != old_size && AllocationSize(new_size) != AllocationSize(old_size)) return false;

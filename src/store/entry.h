@@ -6,12 +6,14 @@
 //   byte 1..4   from the lowest bit: 4 flags (has expiry, long key, boxed value, mark), then
 //               28 bits of access clock, which store/access_clock.h explains
 //   byte 5      key size, if below 256; with a long key, the size class of its row on disk, or 0
-//   byte 6..7   value size, if the value is inline
+//   byte 6..7   from the lowest bit: 11 bits of inline size, a flag (packed), and 4 bits of heat,
+//               which store/packing/keyspace_packing.h explains
 //   [8 bytes]   expiry in Unix milliseconds            if has expiry
 //   [4 bytes]   key size                               if long key
 //   key bytes
 //   value bytes, or an 8-byte pointer to the boxed value (unaligned: read it with value_box())
 //   [8 bytes]   earliest deadline of a part, if a boxed value has parts that expire by themselves
+//   [6 bytes]   a Packing                              if packed (packing/packed_entry.h)
 //
 // The byte budget (jemalloc's classes are 8, 16, 32, 48, 64, 80, 96, 112, 128, 160, …; the table
 // adds its slot, about 7.1 bytes / load ≈ 9.5):
@@ -39,9 +41,20 @@
 
 #include "base/ids.h"
 #include "base/memory.h"
+#include "store/packing/packing.h"
 #include "store/type_ops.h"
 
 namespace torc {
+
+struct EntryShape {
+  ValueType type = ValueType::kString;
+  uint8_t encoding = 0;  // of the plain value
+  bool boxed = false;
+  size_t inline_bytes = 0;  // of the value; 8 when boxed
+  int64_t expiry_ms = -1;   // Entry::kNoExpiry
+  uint32_t clock = 0;
+  Packing packing{};
+};
 
 class Entry {
  public:
@@ -51,16 +64,10 @@ class Entry {
   static constexpr size_t kKeyBytesMax = UINT32_MAX;
   static constexpr int64_t kNoExpiry = -1;
 
-  struct Shape {
-    ValueType type = ValueType::kString;
-    uint8_t encoding = 0;
-    bool boxed = false;
-    size_t inline_bytes = 0;  // of the value; 8 when boxed
-    int64_t expiry_ms = kNoExpiry;
-    uint32_t clock = 0;
-  };
+  using Shape = EntryShape;
 
-  // A new entry with its key copied and its value uninitialised. Never null.
+  // A new entry with its key copied and its value uninitialised. Never null. If it is packed, it holds
+  // a reference to its dictionary.
   static Entry* New(std::string_view key, const Shape& shape);
   // Frees the entry itself, not what its value holds outside (TypeOps::free_value does that).
   static void Delete(Entry* entry);
@@ -75,6 +82,25 @@ class Entry {
   }
   bool has_expiry() const { return (raw()[1] & kHasExpiry) != 0; }
   bool boxed() const { return (raw()[1] & kBoxed) != 0; }
+  bool is_packed() const { return (size_word() & kPacked) != 0; }
+  // False for a value that is just its inline bytes. Others are weighed by their type, and observed.
+  bool is_boxed_or_packed() const {
+    uint64_t header;
+    std::memcpy(&header, raw(), sizeof(header));
+    return (header & (uint64_t{kBoxed} << 8 | uint64_t{kPacked} << 48)) != 0;
+  }
+  Packing packing() const {
+    Packing packing;
+    if (is_packed()) std::memcpy(&packing, value_data() + inline_bytes(), sizeof(packing));
+    return packing;
+  }
+  void NotePackedThoroughly();
+  // It is 0 in a new entry, and after ResizeInline.
+  uint8_t heat() const { return raw()[7] >> 4; }
+  void set_heat(uint8_t heat) { raw()[7] = static_cast<uint8_t>((raw()[7] & 0x0f) | heat << 4); }
+  Shape shape() const {
+    return {type(), encoding(), boxed(), inline_bytes(), expiry_ms(), clock(), packing()};
+  }
   // The keyspace's: which entries the snapshot under way has seen (see snapshot_walk.h).
   bool mark() const { return (raw()[1] & kMark) != 0; }
   void set_mark(bool mark) {
@@ -109,11 +135,7 @@ class Entry {
     return {reinterpret_cast<const char*>(value_data()), inline_bytes()};
   }
   char* mutable_inline_value() { return reinterpret_cast<char*>(raw() + value_offset()); }
-  size_t inline_bytes() const {
-    uint16_t value;
-    std::memcpy(&value, raw() + 6, sizeof(value));
-    return value;
-  }
+  size_t inline_bytes() const { return size_word() & (kPacked - 1); }
   void* value_box() const {
     void* box;
     std::memcpy(&box, value_data(), sizeof(box));
@@ -138,17 +160,25 @@ class Entry {
     return has_parts_deadline() && parts_deadline_ms() < now.value();
   }
   // What this entry asked the allocator for, and what that costs.
-  size_t size_bytes() const { return value_offset() + inline_bytes(); }
+  size_t size_bytes() const {
+    return value_offset() + inline_bytes() + (is_packed() ? sizeof(Packing) : 0);
+  }
   size_t allocated_bytes() const { return AllocationSize(size_bytes()); }
   // The size an entry of this key and shape would have.
   static size_t SizeFor(std::string_view key, const Shape& shape);
   // Changes the inline size in place, if the new size lies in the same allocation class and below
-  // the inline limit; else returns false and changes nothing.
+  // the inline limit, and the value is plain; else returns false and changes nothing.
   bool ResizeInline(size_t inline_bytes);
 
  private:
   enum : uint8_t { kHasExpiry = 1, kLongKey = 2, kBoxed = 4, kMark = 8 };
   static constexpr int kFlagBits = 4;
+  static constexpr uint16_t kPacked = 1 << 11;
+  uint16_t size_word() const {
+    uint16_t word;
+    std::memcpy(&word, raw() + 6, sizeof(word));
+    return word;
+  }
   // In the byte order of the machines there are builds for: the flags come first.
   uint32_t flags_and_clock() const {
     uint32_t word;

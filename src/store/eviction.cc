@@ -11,6 +11,8 @@
 namespace torc {
 namespace {
 
+using Instead = PackingRelief::Instead;
+
 constexpr size_t kLentBytesMax = size_t{256} << 10;
 
 // After a sample has found no key: true if the next one may, because rosters were incomplete.
@@ -56,6 +58,7 @@ void Eviction::NoteExceeded(bool exceeded) {
   if (!exceeded) stats_.exceeded_ns += now_ns - exceeded_since_ns_;
   exceeded_since_ns_ = exceeded ? std::max<int64_t>(now_ns, 1) : 0;
   exceeded_with_bytes_ = RationedBytes();
+  packing_.NoteExceeded(exceeded);
 }
 
 Eviction::Outcome Eviction::MakeRoom(size_t wanted_bytes) {
@@ -105,7 +108,7 @@ bool Eviction::IsFullOfBuffers() const {
     return Outcome::kFits;
   }
   using Asked = EvictionPeers::Asked;
-  if (!may_make_room()) return Work(wanted_bytes);
+  if (!may_make_room()) return AskOthersToPack(Work(wanted_bytes), wanted_bytes);
   const size_t excess = budget_->ExcessBytes(wanted_bytes);
   const size_t own_bytes = Weigh();
   if (peers_->AskFattest(excess, own_bytes, false) == Asked::kWill) {
@@ -124,6 +127,15 @@ bool Eviction::IsFullOfBuffers() const {
   return later ? Outcome::kLater : Outcome::kFull;
 }
 
+Eviction::Outcome Eviction::AskOthersToPack(Outcome outcome, size_t wanted_bytes) {
+  const bool may_help = outcome == Outcome::kFull && keyspace_->usage().packed().key_count > 0 &&
+                        !budget_->IsFarExceeded();
+  if (!may_help) return outcome;
+  const size_t bytes = std::max(budget_->ExcessBytes(wanted_bytes), kLentBytesMax);
+  return peers_->AskFattest(bytes, 0, true) == EvictionPeers::Asked::kWill ? Outcome::kBehind
+                                                                           : outcome;
+}
+
 Eviction::Outcome Eviction::MeetRation() {
   constexpr int kEvictionsPerLook = 8;
   const auto is_above = [this] { return RationedBytes() > ration_->key_bytes_max; };
@@ -133,13 +145,15 @@ Eviction::Outcome Eviction::MeetRation() {
     const size_t before = RationedBytes();
     for (int i = 0; i < kEvictionsPerLook && is_above(); ++i) {
       if (ReclaimsGarbage(keyspace_) && !is_above()) break;
+      if (packing_.PackSome(Instead::kEviction) == PackingProgress::kFreed) break;
       is_sparing_ = spares_ != nullptr;
       const bool has_any = others_ == nullptr ? EvictOne() : EvictEither();
       is_sparing_ = false;
       if (!has_any) return Outcome::kFull;
     }
     if (!is_above()) return Outcome::kFits;
-    if (RationedBytes() == before) return Outcome::kLater;  // all were spared
+    // All were spared; or copies were packed, which the next ration will show.
+    if (RationedBytes() == before) return Outcome::kLater;
     if (begin_ns == 0) begin_ns = clock_->MonoNs();
     if (clock_->MonoNs() - begin_ns >= SliceNs()) return Outcome::kBehind;
   }
@@ -160,8 +174,14 @@ Eviction::Outcome Eviction::FreeOne() {
 }
 
 bool Eviction::Shed(size_t bytes) {
-  if (keyspace_->tier() == nullptr && (suspended_ || !may_evict())) return false;
   const int64_t target = budget_->staying_bytes() - static_cast<int64_t>(bytes);
+  const bool is_packing = packing_.PackUntil(
+      may_make_room() ? Instead::kEviction : Instead::kRefusal, target, SliceNs());
+  if (is_packing || (keyspace_->tier() == nullptr && (suspended_ || !may_evict()))) {
+    if (is_packing) budget_->Renew(0, false);
+    NoteWeight();
+    return is_packing;
+  }
   constexpr int kEvictionsMax = 1000;  // a slice: who asked asks again
   const size_t weight_min = WeightLeftBySlice(*this);
   int evictions = 0;
@@ -201,6 +221,16 @@ Eviction::Outcome Eviction::Work(size_t wanted_bytes) {
   return outcome;
 }
 
+std::pair<Eviction::Outcome, PackingProgress> Eviction::FreeBest() {
+  if (ReclaimsGarbage(keyspace_)) return {Outcome::kFits, PackingProgress::kRests};
+  PackingProgress packing = PackingProgress::kRests;
+  if (may_make_room()) packing = packing_.PackSome(Instead::kEviction);
+  if (packing == PackingProgress::kFreed) return {Outcome::kFits, packing};
+  if (const Outcome outcome = FreeOne(); outcome != Outcome::kFull) return {outcome, packing};
+  packing = packing_.PackSome(Instead::kRefusal);
+  return {packing == PackingProgress::kFreed ? Outcome::kFits : Outcome::kFull, packing};
+}
+
 Eviction::Outcome Eviction::WorkSlice(size_t wanted_bytes, int64_t begin_ns) {
   constexpr int kEvictionsPerLook = 8;
   const int64_t slice_ns = SliceNs();
@@ -210,13 +240,19 @@ Eviction::Outcome Eviction::WorkSlice(size_t wanted_bytes, int64_t begin_ns) {
       NoteWeight();
       break;
     }
-    const Outcome outcome = ReclaimsGarbage(keyspace_) ? Outcome::kFits : FreeOne();
-    if (outcome != Outcome::kFits) {
+    const auto [outcome, packing] = FreeBest();
+    // No write is refused while the sweep may yet find something, unless it has looked in vain for long.
+    const bool searches = outcome == Outcome::kFull && packing == PackingProgress::kWorked &&
+                          (!budget_->IsFarExceeded() || clock_->MonoNs() - begin_ns <= slice_ns);
+    if (outcome != Outcome::kFits && !searches) {
+      behind_ |= packing == PackingProgress::kWorked;
       NoteExceeded(true);
       return outcome;
     }
-    if (round % kEvictionsPerLook != 0) continue;
+    if (round % kEvictionsPerLook != 0 && packing == PackingProgress::kRests) continue;
     budget_->Renew(wanted_bytes, false);  // others may have made room meanwhile
+    // Writers that outrun packing, where nothing else makes room, wait for it.
+    if (packing != PackingProgress::kRests && packing_.IsOutrun()) continue;
     if (clock_->MonoNs() - begin_ns > slice_ns) break;
   }
   const bool is_exceeded = budget_->ExcessBytes() > 0;
@@ -333,8 +369,10 @@ bool Eviction::MeetCeilings() {
   int freed_count = 0;
   bool is_pressed = false;
   for (const PoolId pool : pool_limits_.bounded()) {
-    while (pool_limits_.IsAboveCeiling(pool) && FreeOneOf(pool)) {
-      if (++freed_count % kEvictionsPerLook != 0) continue;
+    while (pool_limits_.IsAboveCeiling(pool)) {
+      const bool has_packed = packing_.PackSome(Instead::kEviction) == PackingProgress::kFreed;
+      if (!has_packed && !FreeOneOf(pool)) break;
+      if (++freed_count % kEvictionsPerLook != 0 && !has_packed) continue;
       if (begin_ns == 0) begin_ns = clock_->MonoNs();
       if (clock_->MonoNs() - begin_ns >= SliceNs()) return true;
     }

@@ -5,6 +5,7 @@
 // Pools say whose turn it is (pool/pool_limits.h), and the policy which key goes (victim_picker.h).
 //
 // Flushed databases and dropped large values are freed before any key is evicted for their sake.
+// Then values are packed (packing/README.md), as long as that keeps up with the writes.
 //
 // A slice of work is bounded by time (maxmemory-eviction-tenacity, as Redis documents it); what is
 // left then is done by and by through Continue.
@@ -25,6 +26,7 @@
 #include "store/eviction_policy.h"
 #include "store/keyspace.h"
 #include "store/memory_budget.h"
+#include "store/packing/packing_relief.h"
 #include "store/pool/pool_limits.h"
 #include "store/tier/spiller.h"
 #include "store/victim_picker.h"
@@ -99,6 +101,8 @@ class Eviction {
   bool may_make_room() const { return may_evict() || keyspace_->tier() != nullptr; }
   // Evicts until `wanted_bytes` more would fit, or the slice is over.
   Outcome MakeRoom(size_t wanted_bytes);
+  // Whether there was room at the last look. That will do for a command that adds nothing.
+  bool is_calm() const { return is_calm_; }
   // Whether MakeRoom(0) would do nothing and return kFits. It may say no although it would.
   bool PlainlyFits() const {
     return is_calm_ && budget_->ExcessBytes() == 0 && !keyspace_->pools().is_pressed();
@@ -198,6 +202,10 @@ class Eviction {
   Outcome WorkSlice(size_t wanted_bytes, int64_t begin_ns);
   void Evict(const Victim& victim);
   std::optional<Victim> Pick(PoolLimits::Purpose purpose);
+  // Frees garbage, packs, spills or evicts: the first of these that it can.
+  std::pair<Outcome, PackingProgress> FreeBest();
+  // What Work has said, unless another shard can still pack.
+  Outcome AskOthersToPack(Outcome outcome, size_t wanted_bytes);
   // Spills or evicts a key. kBehind: the disk is.
   Outcome FreeOne();
   Outcome MeetBudget(size_t wanted_bytes);
@@ -217,6 +225,7 @@ class Eviction {
   Clock* clock_;
   PoolLimits pool_limits_{&options_->policy, keyspace_, budget_};
   VictimPicker picker_{keyspace_, &options_->samples};
+  PackingRelief packing_{keyspace_, budget_, clock_};
   double fair_share_ = 1;
   std::optional<PoolId> taken_from_;  // while other keys are evicted for this pool's ceiling
   EvictionPeers* peers_ = nullptr;    // null: there is one shard

@@ -49,6 +49,7 @@ Keyspace::Keyspace(const KeyspaceOptions* options, const TypeTable* types, Effec
 
 Keyspace::~Keyspace() {
   pools_.ForgoFills();
+  packing_.Forgo();
   databases_.push_back(std::move(system_));
   graveyard_.FreeAll(databases_);
 }
@@ -88,7 +89,7 @@ PartitionTable* Keyspace::TableOf(DbIndex db, PartitionId partition) const {
 const TypeOps& Keyspace::ops(const Entry& entry) const {
   const TypeOps* ops = (*types_)[static_cast<size_t>(entry.type())];
   TORC_CHECK(ops != nullptr, "an entry's type is registered");
-  return *ops;
+  return entry.is_packed() ? ops->of_packed() : *ops;
 }
 
 // Flattened because nearly every command runs this, and calls would be half of its instructions.
@@ -136,7 +137,7 @@ Entry* Keyspace::Reshape(DbIndex db, const KeyRef& key, Found found, const Entry
   Entry* entry = Entry::New(key.text, shape);
   entry->set_mark(table.mark);
   usage_.CountIn(database, table, *entry);
-  if (entry->boxed()) usage_.NoteNew(&table, entry);
+  if (entry->is_boxed_or_packed()) usage_.NoteNew(&table, entry);
   if (s3_fifo_.active()) [[unlikely]]
     pools_.RankArrival(db, key, entry, found.entry);
   if (found) {
@@ -160,7 +161,7 @@ void Keyspace::Adopt(DbIndex db, const KeyRef& key, Entry* entry) {
   PartitionTable& table = database.tables[key.partition.value()];
   entry->set_mark(table.mark);
   usage_.CountIn(database, table, *entry);
-  if (entry->boxed()) usage_.AddValueBytes(table, *entry, ops(*entry).outside_bytes(*entry));
+  if (entry->is_boxed_or_packed()) usage_.AddValue(table, *entry, 1);
   if (s3_fifo_.active()) [[unlikely]]
     pools_.RankArrival(db, key, entry, nullptr);
   table.Insert(key.hash, entry);
@@ -168,7 +169,7 @@ void Keyspace::Adopt(DbIndex db, const KeyRef& key, Entry* entry) {
     ShowNewKey(tier_.get(), undo_log_, db, key, entry);
   NoteDeadlines(db, key, *entry);
   pools_.workload().NoteWritten(db, key, *entry);
-  if (table.observer != nullptr && entry->boxed()) [[unlikely]]
+  if (table.observer != nullptr && entry->is_boxed_or_packed()) [[unlikely]]
     table.observer->OnWritten(*entry);
 }
 
@@ -207,12 +208,8 @@ void Keyspace::RemoveKeepingValue(DbIndex db, const KeyRef& key, Found found, Re
     return entry;
   }
   if (!entry->has_expiry() && expiry_ms == Entry::kNoExpiry) return entry;
-  const Entry::Shape shape{.type = entry->type(),
-                           .encoding = entry->encoding(),
-                           .boxed = entry->boxed(),
-                           .inline_bytes = entry->inline_bytes(),
-                           .expiry_ms = expiry_ms,
-                           .clock = entry->clock()};
+  Entry::Shape shape = entry->shape();
+  shape.expiry_ms = expiry_ms;
   // Reshape frees the old entry, so its value is copied out first.
   char value[Entry::kInlineBytesMax];
   const std::string_view old_value = entry->inline_value();
@@ -265,6 +262,7 @@ void Keyspace::Flush(DbIndex db, FlushMode mode) {
   // This many items are freed before the command returns; more would stall the other clients.
   constexpr size_t kItemsAtOnce = 1000;
   pools_.NoteAllCleared(db);
+  packing_.NoteCleared(db);
   if (Get(db) == nullptr) return;
   std::unique_ptr<Database> database = std::move(databases_[db.value()]);
   for (PartitionTable& table : database->tables) pools_.Leave(table);
@@ -303,6 +301,7 @@ void Keyspace::Swap(DbIndex a, DbIndex b) {
   std::swap(databases_[a.value()], databases_[b.value()]);
   for (const DbIndex db : {a, b}) {
     pools_.NoteAllCleared(db);
+    packing_.NoteCleared(db);
     for (int i = 0; pools_.active() && Get(db) != nullptr && i < options_->partition_count; ++i) {
       const PartitionId partition(static_cast<uint16_t>(i));
       pools_.Leave(*TableOf(db, partition));

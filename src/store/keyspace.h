@@ -33,11 +33,11 @@
 #include "store/keyspace_undo.h"
 #include "store/keyspace_usage.h"
 #include "store/locked_keys.h"
+#include "store/packing/keyspace_packing.h"
 #include "store/pool/keyspace_pools.h"
 #include "store/request_block.h"
 #include "store/s3_fifo.h"
 #include "store/snapshot_walk.h"
-#include "store/text_packer.h"
 #include "store/type_ops.h"
 #include "store/watch_table.h"
 
@@ -96,7 +96,7 @@ class Keyspace {
   void NoteDeadlines(DbIndex db, const KeyRef& key, const Entry& entry);
   // Call before changing a value in place. CommandContext::Write and the functions above call it.
   void BeforeWrite(DbIndex db, PartitionId partition, Entry* entry) {
-    if (entry->boxed()) usage_.NoteWriting(db, partition, *entry);
+    if (entry->is_boxed_or_packed()) usage_.NoteWriting(db, partition, *entry);
     if (writes_are_shown_) [[unlikely]]
       ShowBeforeWrite(db, partition, entry);
   }
@@ -149,6 +149,7 @@ class Keyspace {
   // The one that maxmemory-policy needs. A key's pool may need another: KeyspacePools::ClockOf.
   AccessClock& access_clock() { return access_clock_; }
   const AccessClock& access_clock() const { return access_clock_; }
+  // For the entry as it is, packed or plain.
   const TypeOps& ops(const Entry& entry) const;
   const KeyspaceOptions& options() const { return *options_; }
   EffectFeed& feed() { return *feed_; }
@@ -158,7 +159,7 @@ class Keyspace {
   void set_shard_index(size_t index) { shard_index_ = index; }
   WatchTable& watches() { return watches_; }
   Rng& rng() { return rng_; }
-  TextPacker& packer() { return packer_; }
+  KeyspacePacking& packing() { return packing_; }
 
  private:
   // The components access the tables directly.
@@ -183,7 +184,6 @@ class Keyspace {
   AccessClock access_clock_;
   S3Fifo s3_fifo_;
   Rng rng_;
-  TextPacker packer_;
   std::vector<std::unique_ptr<Database>> databases_;  // by number; null while never used
   std::unique_ptr<Database> system_;                  // kSystemDb; likewise
   Keyspace* twin_ = nullptr;
@@ -202,6 +202,7 @@ class Keyspace {
   KeyspaceUndo undo_{this};
   KeyspacePools pools_{this, &access_clock_, &s3_fifo_};
   WatchTable watches_{this, feed_};
+  KeyspacePacking packing_{this};
 };
 
 // One entry's part of Keyspace::Digest, which is their sum.

@@ -20,6 +20,8 @@ struct KeyspaceStats {
   uint64_t expired_parts = 0;  // fields of hashes
   uint64_t evicted_keys = 0;
   uint64_t lazyfreed_keys = 0;  // freed in the background
+  uint64_t packed_reads = 0;
+  uint64_t unpacked_keys = 0;  // made plain again
   // For activedefrag: allocations moved (hits) or left in place (misses), and keys of which some
   // allocation was moved (key hits) or none (key misses).
   uint64_t defrag_hits = 0;
@@ -41,6 +43,21 @@ struct TypeFigures {
   size_t value_bytes = 0;
 };
 using FiguresByType = std::array<TypeFigures, kValueTypeCount>;
+
+// Of the entries whose values are packed.
+struct PackedFigures {
+  // `times`: 1, or its negative.
+  void Add(const PackedFigures& other, size_t times = 1) {
+    key_count += times * other.key_count;
+    plain_bytes += times * other.plain_bytes;
+    stored_bytes += times * other.stored_bytes;
+  }
+  size_t saved_bytes() const { return plain_bytes - std::min(plain_bytes, stored_bytes); }
+
+  size_t key_count = 0;
+  size_t plain_bytes = 0;   // by PlainBytesOf
+  size_t stored_bytes = 0;  // as allocated
+};
 
 // What a value has beyond 64 KB; negative for a negative size. Such bytes do not count where shards
 // are compared to see who evicts. Otherwise one large key would cost its shard all other keys, and

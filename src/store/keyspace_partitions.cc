@@ -86,6 +86,7 @@ size_t KeyspacePartitions::KeyCount(DbIndex db, PartitionId partition) const {
 
 void KeyspacePartitions::Flush(DbIndex db, PartitionId partition) {
   keyspace_->pools_.NoteCleared(db, partition);
+  keyspace_->packing_.NoteCleared(db);
   if (KeyCount(db, partition) == 0) return;
   Database& database = *keyspace_->Get(db);
   PartitionTable& table = database.tables[partition.value()];
@@ -99,7 +100,10 @@ void KeyspacePartitions::Flush(DbIndex db, PartitionId partition) {
 }
 
 void KeyspacePartitions::Swap(DbIndex a, DbIndex b, PartitionId partition) {
-  for (const DbIndex db : {a, b}) keyspace_->pools_.NoteCleared(db, partition);
+  for (const DbIndex db : {a, b}) {
+    keyspace_->pools_.NoteCleared(db, partition);
+    keyspace_->packing_.NoteCleared(db);
+  }
   if (a == b || KeyCount(a, partition) + KeyCount(b, partition) == 0) return;
   for (const DbIndex db : {a, b}) {
     keyspace_->snapshot_.ShowAll(&keyspace_->GetOrMake(db).tables[partition.value()]);

@@ -85,8 +85,9 @@ void KeyspaceUndo::UndoOne(UndoImage& image) {
   if (image.kind == UndoImage::Kind::kExpiry) {
     keyspace_->SetExpiry(image.db, key, found, image.patch->expiry_ms);
   } else if (image.kind == UndoImage::Kind::kBytes) {
-    keyspace_->BeforeWrite(image.db, key.partition, found.entry);
-    keyspace_->ops(*found.entry).restore_bytes(found.entry, *image.patch);
+    Entry* const entry = keyspace_->packing_.OpenForWrite(image.db, key, found.entry);
+    keyspace_->BeforeWrite(image.db, key.partition, entry);
+    keyspace_->ops(*entry).restore_bytes(entry, *image.patch);
   } else {
     if (found) keyspace_->Remove(image.db, key, found);
     if (image.entry != nullptr)

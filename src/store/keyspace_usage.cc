@@ -1,6 +1,8 @@
 #include "store/keyspace_usage.h"
 
+#include "base/check.h"
 #include "store/keyspace.h"
+#include "store/packing/packed_entry.h"
 
 namespace torc {
 namespace {
@@ -58,19 +60,47 @@ void KeyspaceUsage::CountOut(Database& database, PartitionTable& table, const En
   data_bytes_ -= bytes;
   if (table.census != nullptr) [[unlikely]]
     CountInPool(table, entry, -1);
-  if (!entry.boxed()) return;
+  if (!entry.is_boxed_or_packed()) return;
   if (table.observer != nullptr) [[unlikely]]
     table.observer->OnRemoved(entry);
   const auto writing = FindWriting(writing_, entry);
   if (writing == writing_.end()) {
-    AddValueBytes(table, entry, size_t{0} - keyspace_->ops(entry).outside_bytes(entry));
+    AddValue(table, entry, -1);
   } else {
     *writing = writing_.back();
     writing_.pop_back();
   }
 }
 
-void KeyspaceUsage::AddValueBytes(PartitionTable& table, const Entry& entry, size_t bytes) {
+void KeyspaceUsage::Exchange(PartitionTable& table, const Entry& old, const Entry& entry) {
+  const size_t growth = entry.allocated_bytes() - old.allocated_bytes();
+  table.by_type[static_cast<size_t>(entry.type())].entry_bytes += growth;
+  data_bytes_ += growth;
+  if (table.census != nullptr) table.census->Count(entry, {.bytes = static_cast<int64_t>(growth)});
+  if (const auto writing = FindWriting(writing_, old); writing != writing_.end()) {
+    TORC_CHECK(entry.boxed(), "only a collection changes its form while it is written");
+    writing->entry = &entry;
+    return;
+  }
+  if (entry.is_boxed_or_packed()) AddValue(table, entry, 1);
+  if (old.is_boxed_or_packed()) AddValue(table, old, -1);
+}
+
+int64_t KeyspaceUsage::SavedBytes(const Entry& entry) const {
+  if (!entry.is_packed()) return 0;
+  return static_cast<int64_t>(PlainBytesOf(entry) + kSlotBytes - EntryBytes(entry));
+}
+
+void KeyspaceUsage::AddValue(PartitionTable& table, const Entry& entry, int64_t times) {
+  const size_t outside_bytes = keyspace_->ops(entry).outside_bytes(entry);
+  const size_t bytes = static_cast<size_t>(times) * outside_bytes;
+  if (entry.is_packed()) [[unlikely]] {
+    const PackedFigures one{1, PlainBytesOf(entry), entry.allocated_bytes() + outside_bytes};
+    table.packed.Add(one, static_cast<size_t>(times));
+    packed_.Add(one, static_cast<size_t>(times));
+    if (table.census != nullptr)
+      table.census->Count(entry, {.saved_bytes = times * SavedBytes(entry)});
+  }
   table.by_type[static_cast<size_t>(entry.type())].value_bytes += bytes;
   data_bytes_ += bytes;
   const int64_t outsized = OutsizedPart(static_cast<int64_t>(bytes));
@@ -86,7 +116,7 @@ void KeyspaceUsage::AddValueBytes(PartitionTable& table, const Entry& entry, siz
                                                   const Entry& entry) {
   if (FindWriting(writing_, entry) != writing_.end()) return;
   PartitionTable& table = keyspace_->Get(db)->tables[partition.value()];
-  AddValueBytes(table, entry, size_t{0} - keyspace_->ops(entry).outside_bytes(entry));
+  AddValue(table, entry, -1);
   writing_.push_back({&table, &entry});
   if (table.observer != nullptr) [[unlikely]]
     table.observer->OnWriting(entry);
@@ -98,8 +128,7 @@ bool KeyspaceUsage::IsWriting(const Entry& entry) const {
 
 void KeyspaceUsage::CountWritten() {
   for (const Writing& writing : writing_) {
-    AddValueBytes(*writing.table, *writing.entry,
-                  keyspace_->ops(*writing.entry).outside_bytes(*writing.entry));
+    AddValue(*writing.table, *writing.entry, 1);
     if (writing.table->observer != nullptr) [[unlikely]]
       writing.table->observer->OnWritten(*writing.entry);
   }

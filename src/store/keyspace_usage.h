@@ -21,6 +21,8 @@ class KeyspaceUsage {
   size_t EntryBytes(const Entry& entry) const;
   // The same without a boxed value.
   static size_t InlineBytes(const Entry& entry) { return entry.allocated_bytes() + kSlotBytes; }
+  // What packing saves of the entry; 0 for a plain one.
+  int64_t SavedBytes(const Entry& entry) const;
   // Bytes of tables (buckets and directories) over all databases, or of one.
   size_t TableBytes() const;
   size_t TableBytes(DbIndex db) const;
@@ -30,6 +32,7 @@ class KeyspaceUsage {
   FiguresByType Figures(DbIndex db) const;
   // Part of data_bytes: the OutsizedPart of each value.
   size_t outsized_bytes() const { return outsized_bytes_; }
+  const PackedFigures& packed() const { return packed_; }
   // Like Figures, but recomputed from every entry. For tests.
   FiguresByType CountFigures(DbIndex db) const;
   // Counts the bytes of the values written since the last call, whose sizes are now final. Call it
@@ -45,16 +48,20 @@ class KeyspaceUsage {
   void CountOut(Database& database, PartitionTable& table, const Entry& entry);
   void CountIn(Database& database, PartitionTable& table, const Entry& entry);
   void NoteWriting(DbIndex db, PartitionId partition, const Entry& entry);
-  // `bytes`: of the whole value, or their negative.
-  void AddValueBytes(PartitionTable& table, const Entry& entry, size_t bytes);
+  // Adds a boxed or packed value `times`, which is 1 or -1.
+  void AddValue(PartitionTable& table, const Entry& entry, int64_t times);
+  // The same key and value have another form.
+  void Exchange(PartitionTable& table, const Entry& old, const Entry& entry);
   // These add or subtract the bytes of a whole table.
   void CountIn(const PartitionTable& table) {
     data_bytes_ += table.data_bytes();
     outsized_bytes_ += table.outsized_bytes;
+    packed_.Add(table.packed);
   }
   void CountOut(const PartitionTable& table) {
     data_bytes_ -= table.data_bytes();
     outsized_bytes_ -= table.outsized_bytes;
+    packed_.Add(table.packed, SIZE_MAX);
   }
   // Registers a new entry whose boxed value is yet to be filled in.
   void NoteNew(PartitionTable* table, const Entry* entry) { writing_.push_back({table, entry}); }
@@ -75,6 +82,7 @@ class KeyspaceUsage {
   std::vector<Writing> writing_;
   size_t data_bytes_ = 0;
   size_t outsized_bytes_ = 0;
+  PackedFigures packed_;
 };
 
 }  // namespace torc

@@ -9,6 +9,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "base/ids.h"
@@ -22,6 +23,7 @@ enum class RdbDialect : uint8_t { kOwn, kRedis, kValkey };
 
 class BlockMover;  // base/memory.h
 class Entry;
+struct EntryShape;
 class RdbReader;               // persist/rdb_reader.h
 class RdbWriter;               // persist/rdb_writer.h
 struct UndoPatch;              // store/undo_log.h
@@ -77,6 +79,12 @@ class ClonedValue {
   virtual bool FreeSome(size_t items_max) = 0;
 };
 
+// A value as one run of bytes, for packing.
+struct FlatValue {
+  std::string_view head;  // at most Packing::kHeadBytesMax, which stay readable
+  std::string_view text;
+};
+
 struct TypeOps {
   std::string_view name;  // what INFO counts its keys under, and as a rule what TYPE returns
   // What TYPE returns where several kinds of value share the type; else null.
@@ -102,6 +110,17 @@ struct TypeOps {
   // Asks for the memory in which a part (field, member; empty: none is named) of a boxed value is, or
   // would be. The box's first two lines are on their way. Null: that is not worth it.
   void (*prefetch_part)(const Entry& entry, std::string_view part) = nullptr;
+
+  // --- Of a type whose values can be packed (packing/README.md); else null.
+
+  // Nothing if the value is too large for it. The result views the entry or `scratch`.
+  std::optional<FlatValue> (*flatten)(const Entry& entry, std::string* scratch) = nullptr;
+  // Returns a new entry with the key and the plain value of `packed`. `shape` lacks only its size.
+  Entry* (*unflatten)(const Entry& packed, EntryShape shape) = nullptr;
+  // The table for its packed entries: PackedOpsOf. What that does not replace must take them too.
+  const TypeOps& (*of_packed)() = nullptr;
+  const TypeOps* of_plain = nullptr;  // set in that table only
+  const TypeOps& plain() const { return of_plain == nullptr ? *this : *of_plain; }
 
   // --- For undo images; null for types whose copy_value is O(1), and whose images are no patches.
 

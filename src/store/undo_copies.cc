@@ -2,8 +2,10 @@
 
 #include <cstring>
 #include <map>
+#include <utility>
 
 #include "base/check.h"
+#include "store/packing/packed_entry.h"
 
 namespace torc {
 namespace {
@@ -14,6 +16,10 @@ Entry* StepBack(Keyspace* keyspace, const UndoImage& image, Entry* after) {
   const bool is_patch = image.patch != nullptr;
   TORC_CHECK(!is_patch || after != nullptr, "a patch has its key");
   if (image.kind == UndoImage::Kind::kBytes) {
+    if (after->is_packed()) {
+      keyspace->graveyard().Discard(
+          std::exchange(after, NewPlainEntry(keyspace->ops(*after).plain(), *after)));
+    }
     keyspace->ops(*after).restore_bytes(after, *image.patch);
     return after;
   }
@@ -29,12 +35,9 @@ Entry* StepBack(Keyspace* keyspace, const UndoImage& image, Entry* after) {
 }  // namespace
 
 Entry* SharingCopy(const Keyspace& keyspace, const Entry& entry, int64_t expiry_ms) {
-  Entry* const copy = Entry::New(entry.key(), {.type = entry.type(),
-                                               .encoding = entry.encoding(),
-                                               .boxed = entry.boxed(),
-                                               .inline_bytes = entry.inline_bytes(),
-                                               .expiry_ms = expiry_ms,
-                                               .clock = entry.clock()});
+  Entry::Shape shape = entry.shape();
+  shape.expiry_ms = expiry_ms;
+  Entry* const copy = Entry::New(entry.key(), shape);
   const std::string_view value = entry.inline_value();
   std::memcpy(copy->mutable_inline_value(), value.data(), value.size());
   if (!entry.boxed()) return copy;

@@ -5,15 +5,22 @@
 // they stand here because every way a value comes into being must agree on them: a command, a file,
 // RESTORE, a replica's stream.
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 
 namespace torc {
 
-// How large strings are packed: value-compression.
-enum class PackingKind : uint8_t { kNone, kLz4, kZstd };
+// value-compression: by a sweep with dictionaries (kAuto), or long strings as they are set.
+enum class PackingKind : uint8_t { kNone, kAuto, kLz4, kZstd };
 
 struct ValueLimits {
+  bool packs_at_once() const { return packing > PackingKind::kAuto; }
+  bool PacksAtOnce(size_t text_bytes) const {
+    return packs_at_once() && text_bytes >= static_cast<size_t>(packing_bytes_min) &&
+           text_bytes <= static_cast<size_t>(packing_bytes_max);
+  }
+
   int64_t hash_listpack_entries = 512;
   int64_t hash_listpack_value_bytes = 64;
   int64_t set_intset_entries = 512;
@@ -29,8 +36,9 @@ struct ValueLimits {
   int64_t stream_producer_ids_s = 100;
   int64_t stream_producer_ids_max = 100;
   PackingKind packing = PackingKind::kNone;
-  int64_t packing_bytes_min = 1024;     // shorter strings are never packed
-  int64_t packing_bytes_max = 4 << 20;  // nor are longer ones: each read unpacks all of it
+  bool packing_is_forced = false;       // for tests: the sweep packs every value at once
+  int64_t packing_bytes_min = 1024;     // shorter strings are not packed as they are set
+  int64_t packing_bytes_max = 4 << 20;  // longer ones never are: each read unpacks all of it
   // Not a limit, but agreed on likewise: large sets and hashes scatter their members by it.
   uint64_t hash_seed = 0;
   // Only for a value that comes back from the disk tier: the form that it had.

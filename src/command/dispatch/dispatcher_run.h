@@ -185,8 +185,10 @@ inline Outcome RunSlice(const Services& services, Session& session, const Comman
   return eviction.PlainlyFits();
 }
 
-[[gnu::always_inline]] inline bool HasRoomPlainly(const Eviction& eviction) {
-  return !eviction.limited() || IsPlainlyBelowLimit(eviction);
+[[gnu::always_inline]] inline bool HasRoomPlainly(const Eviction& eviction,
+                                                  const Command& command) {
+  return (eviction.is_calm() && command.Has(kReadonly)) || !eviction.limited() ||
+         IsPlainlyBelowLimit(eviction);
 }
 
 template <bool kCalm>
@@ -211,7 +213,7 @@ template <bool kCalm>
   const CommandSpec* const command_before = session.last_command;
   if (kCalm || command != nullptr) session.last_command = &command->spec;
   const bool is_admitted =
-      kCalm ? __builtin_expect(HasRoomPlainly(*services_->eviction), 1) != 0 ||
+      kCalm ? __builtin_expect(HasRoomPlainly(*services_->eviction, *command), 1) != 0 ||
                   AdmitToMemory(session, *command, argv, prepared.key, reply)
             : command != nullptr && Admit(session, *command, argv, prepared.key, reply);
   if (!is_admitted) [[unlikely]]

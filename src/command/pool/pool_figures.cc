@@ -31,7 +31,9 @@ std::vector<PoolFigures> FiguresOfPools(const Services& services) {
   ForEachKeyspacePools(services, [&](const KeyspacePools& pools, bool is_of_copies) {
     for (size_t id = 0; id < all.size(); ++id) {
       const KeyspacePools::Pool& pool = pools.all()[id];
-      all[id].usage.Add(is_of_copies ? PoolUsage{.bytes = pool.own.bytes} : pool.own);
+      all[id].usage.Add(
+          is_of_copies ? PoolUsage{.bytes = pool.own.bytes, .saved_bytes = pool.own.saved_bytes}
+                       : pool.own);
       for (const PoolCounter& counter : kPoolCounters)
         all[id].stats.*counter.field += pool.stats.*counter.field;
     }

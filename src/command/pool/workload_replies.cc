@@ -110,7 +110,7 @@ bool MaySeeRow(const Session& client, const Command& command, Argv argv, const P
 void WritePrefixRow(const PrefixRow& row, ReplyWriter& reply) {
   constexpr double kTellingKeysMin = 10;
   const PrefixFigures& figures = row.figures;
-  reply.Map(9);
+  reply.Map(10);
   reply.Bulk("prefix");
   reply.Bulk(row.pattern);
   WriteNamedCount(reply, "db", row.db.value());
@@ -121,8 +121,10 @@ void WritePrefixRow(const PrefixRow& row, ReplyWriter& reply) {
   WriteNamedCount(reply, "expires", figures.expiries);
   WriteNamedCount(reply, "avg-ttl", figures.ttl_ms / std::max(figures.expiries, 1.0));
   reply.Bulk("never-read");
-  if (figures.followed_keys < kTellingKeysMin) return reply.Null();
-  WriteShare(reply, figures.unread_bytes / std::max(figures.followed_bytes, 1.0));
+  figures.followed_keys < kTellingKeysMin
+      ? reply.Null()
+      : WriteShare(reply, figures.unread_bytes / std::max(figures.followed_bytes, 1.0));
+  WriteNamedCount(reply, "plain-bytes", figures.bytes + figures.saved_bytes);
 }
 
 void ReplyPrefixes(std::vector<PrefixRow> rows, const Session& client, const Command& command,

@@ -176,7 +176,11 @@ PrefixRow ParsePrefixRow(std::string_view array, bool* is_valid) {
   PrefixRow row;
   row.db = DbIndex(static_cast<uint32_t>(IntegerOf(fields.Next())));
   row.pattern = TextOf(fields.Next());
-  for (const auto figure : kPrefixFigures) row.figures.*figure = fields.Number();
+  for (const auto figure : kPrefixFigures) {
+    // The row of a node of 0.2.0 ends before it.
+    if (figure != &PrefixFigures::saved_bytes || !fields.AtEnd())
+      row.figures.*figure = fields.Number();
+  }
   *is_valid &= row.pattern.size() <= kPatternBytesMax;
   return row;
 }

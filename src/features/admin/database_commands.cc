@@ -83,6 +83,7 @@ void Flushall(CommandContext& context, ArgCursor args) {
   size_t count = 0;
   for (Keyspace* keyspace : context.AllKeyspaces()) {
     keyspace->pools().NoteAllCleared();  // an empty database may have values in their grace
+    keyspace->packing().NoteCleared(std::nullopt);
     for (const DbIndex db : keyspace->NonEmptyDatabases()) {
       count += keyspace->KeyCount(db);
       keyspace->Flush(db, *mode);

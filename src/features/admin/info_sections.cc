@@ -26,6 +26,7 @@
 #include "features/admin/access.h"
 #include "features/admin/admin_commands.h"
 #include "features/admin/command_figures.h"
+#include "store/packing/packing_sweep.h"
 #include "torc/version.h"
 
 namespace torc {
@@ -107,6 +108,34 @@ void TypeFields(InfoWriter& out, const Services& services) {
   }
 }
 
+void PackingFields(InfoWriter& out, const Services& services) {
+  PackedFigures packed;
+  uint64_t read_count = 0;
+  uint64_t unpacked_count = 0;
+  bool has_work = false;
+  for (Keyspace* own : services.process->dataset->shards()) {
+    for (Keyspace* each : {own, own->partitions().twin()}) {
+      if (each == nullptr) continue;
+      packed.Add(each->usage().packed());
+      read_count += each->stats().packed_reads;
+      unpacked_count += each->stats().unpacked_keys;
+      has_work |= each->packing().has_sweep() && each->packing().sweep()->has_work();
+    }
+  }
+  const Dictionary::Totals dictionaries = Dictionary::ReadTotals();
+  constexpr std::string_view kKindNames[] = {"no", "auto", "lz4", "zstd"};
+  out.Field("value_compression",
+            kKindNames[static_cast<size_t>(services.keyspace->options().limits.packing)]);
+  out.Field("packed_keys", uint64_t{packed.key_count});
+  out.Field("packed_plain_bytes", uint64_t{packed.plain_bytes});
+  out.Field("packed_stored_bytes", uint64_t{packed.stored_bytes});
+  out.Field("packed_reads", read_count);
+  out.Field("unpacked_keys", unpacked_count);
+  out.Field("packing_dictionaries", uint64_t{dictionaries.count});
+  out.Field("packing_dictionary_bytes", uint64_t{dictionaries.bytes});
+  out.Field("packing_in_progress", has_work ? 1 : 0);
+}
+
 void MemorySection(InfoWriter& out, const Services& services) {
   const AllocatorStats allocator = ReadAllocatorStats();
   const size_t used = allocator.allocated_bytes;
@@ -147,6 +176,7 @@ void MemorySection(InfoWriter& out, const Services& services) {
     defrag_percent = std::max(defrag_percent, keyspace->stats().defrag_percent);
   }
   out.Field("active_defrag_running", defrag_percent);
+  PackingFields(out, services);
   out.Field("mem_allocator", AllocatorName());
   out.Field("lazyfree_pending_objects", Sum(services, [](const Keyspace& keyspace) {
               return uint64_t{keyspace.graveyard().pending_reclaim_keys()};

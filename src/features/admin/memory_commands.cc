@@ -6,11 +6,13 @@
 
 #include "base/memory.h"
 #include "base/text.h"
+#include "command/acl/access.h"
 #include "command/context.h"
 #include "command/observers/process_totals.h"
 #include "command/stats/info.h"
 #include "features/admin/admin_commands.h"
 #include "resp/errors.h"
+#include "store/packing/packed_entry.h"
 
 namespace torc {
 namespace {
@@ -39,7 +41,13 @@ void MemoryUsage(CommandContext& context, ArgCursor args) {
   if (!args.Done(context.reply)) return;
   const Keyspace::Found found = context.Find(key);
   if (!found) return context.reply.Null();
-  context.reply.Integer(static_cast<int64_t>(context.Owner(key).usage().EntryBytes(*found.entry)));
+  const Keyspace& owner = context.Owner(key);
+  // The packed size tells how like other keys' values this one is.
+  const bool hides = found.entry->is_packed() && !MayReadAllKeys(context);
+  const PlainEntry plain =
+      hides ? PlainEntry(owner.ops(*found.entry).plain(), *found.entry) : PlainEntry();
+  context.reply.Integer(
+      static_cast<int64_t>(owner.usage().EntryBytes(hides ? *plain : *found.entry)));
 }
 
 constexpr CommandSpec kMemoryUsage = {.name = "usage",

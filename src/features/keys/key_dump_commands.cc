@@ -147,6 +147,7 @@ void Restore(CommandContext& context, ArgCursor args) {
     }
     return context.reply.Ok();
   }
+  entry = owner.packing().PackLoaded(entry);
   owner.Adopt(context.session.db, key, entry);
   context.Notify(context.session.db, EventClass::kNew, "new", key.text);
   context.Changed(EventClass::kGeneric, "restore", key.text);

@@ -8,6 +8,7 @@
 #include "command/context.h"
 #include "features/keys/key_commands.h"
 #include "resp/errors.h"
+#include "store/packing/dictionary.h"
 
 namespace torc {
 namespace {
@@ -22,22 +23,14 @@ Keyspace::Found FindAt(CommandContext& context, const Place& place) {
   return context.Owner(place.key).Find(place.db, place.key, context.now);
 }
 
-Entry::Shape ShapeOf(const Entry& entry) {
-  return {.type = entry.type(),
-          .encoding = entry.encoding(),
-          .boxed = entry.boxed(),
-          .inline_bytes = entry.inline_bytes(),
-          .expiry_ms = entry.expiry_ms(),
-          .clock = entry.clock()};
-}
-
 // Puts the value of `from` at `to`, which is overwritten; the value itself is moved, not copied,
 // and keeps its deadline.
 void MoveValue(CommandContext& context, const Place& from, const Place& to) {
   Keyspace& source = context.Owner(from.key);
   Keyspace& target = context.Owner(to.key);
   const Keyspace::Found old = FindAt(context, from);
-  const Entry::Shape shape = ShapeOf(*old.entry);
+  const Entry::Shape shape = old.entry->shape();
+  const DictionaryRef kept(shape.packing.dictionary);  // while no entry has the value
   char bytes[Entry::kInlineBytesMax];
   std::memcpy(bytes, old.entry->inline_value().data(), shape.inline_bytes);
   source.RemoveKeepingValue(from.db, from.key, old);
@@ -187,7 +180,7 @@ void Copy(CommandContext& context, ArgCursor args) {
   if (taken && !options.replace) return context.reply.Integer(0);
   if (taken) context.Notify(to.db, EventClass::kNew, "new", to.key.text);
   Keyspace& target = context.Owner(to.key);
-  Entry::Shape shape = ShapeOf(*context.Find(from.key).entry);
+  Entry::Shape shape = context.Find(from.key).entry->shape();
   shape.clock = target.pools().ClockOf(to.db, to.key.text).Fresh();
   Entry* copy = target.Put(to.db, to.key, FindAt(context, to), shape);
   // Found again: the look-up of the target may have removed an expired key and moved entries.

@@ -37,6 +37,7 @@ void WritePools(InfoWriter& out, const Services& services) {
       add("recent_misses_" + std::string(kMissCauseNames[cause]),
           std::llround(recent.MissesBy(static_cast<MissCause>(cause))));
     }
+    add("plain_memory", all[id].usage.bytes + all[id].usage.saved_bytes);
     out.Field("pool_" + rule.name, line);
   }
 }

@@ -71,6 +71,7 @@ function showMemory(now) {
   const uses = [["Keys and values", sumOf(Object.values(now.types).map(figures => figures.bytes))],
                 ["Copies of other nodes' keys", info.mem_cluster_copies],
                 ["Hash tables", info.mem_tables],
+                ["Dictionaries for packing", info.packing_dictionary_bytes],
                 ["Clients' buffers", info.mem_clients_normal],
                 ["Writes kept for replicas", info.mem_total_replication_buffers],
                 ["Writes kept for other nodes", cluster?.cluster_log_memory_bytes],
@@ -81,7 +82,8 @@ function showMemory(now) {
   uses.push(["All else", Math.max(info.used_memory - sumOf(uses.map(([, used]) => used)), 0)]);
   showTable("What the memory is used for", [["Use", "text"], ["Memory"]],
     uses.map(([name, used]) => [name, {text: bytes(used), share: used / info.used_memory}]),
-    {note: `${bytes(info.used_memory)} in all. With its code and what the allocator keeps, the process takes ${bytes(info.used_memory_rss)}.`});
+    {note: `${bytes(info.used_memory)} in all. With its code and what the allocator keeps, the process takes ${bytes(info.used_memory_rss)}.` +
+           (info.packed_keys > 0 ? ` Packing keeps ${bytes(info.packed_plain_bytes)} in ${bytes(info.packed_stored_bytes)}.` : "")});
 }
 
 function showReplication(now) {

@@ -95,9 +95,9 @@ function showPrefixes({prefixes, stats, failed}, isPartial) {
   const rows = prefixes ?? [];
   const [memory, misses] = [barred(rows, "bytes", bytes), barred(rows, "misses", short)];
   const ttl = row => row.expires < row.keys / 2 || row.keys === 0 ? null : row.avg_ttl / 1000;
-  showTable("Prefixes", [["Prefix", "text code"], ["Keys", "optional"], ["Memory"], ["Hit ratio", "optional"], ["Misses"], ["TTL left", "optional"], ["Never read"]],
-    rows.map(row => [row.db > 0 ? `${row.prefix} (db ${row.db})` : row.prefix, ranked(row.keys, short), memory(row), ranked(hitRatio(row), ratio),
-                     misses(row), ranked(ttl(row), span), ranked(row.never_read, share => percent(Math.round(100 * share)))]),
+  showTable("Prefixes", [["Prefix", "text code"], ["Keys", "optional"], ["Memory"], ["Unpacked", "optional"], ["Hit ratio", "optional"], ["Misses"], ["TTL left", "optional"], ["Never read"]],
+    rows.map(row => [row.db > 0 ? `${row.prefix} (db ${row.db})` : row.prefix, ranked(row.keys, short), memory(row), ranked(row.plain_bytes, bytes),
+                     ranked(hitRatio(row), ratio), misses(row), ranked(ttl(row), span), ranked(row.never_read, share => percent(Math.round(100 * share)))]),
     {within: "workload-tables", wide: true, sortedBy: 2, rowsMax: 12,
      empty: failed.prefixes ? whyUnknown(failed.prefixes, "+pool|prefixes") : none,
      note: "From samples, of the keys that you may read." + (stats ? ` Reads are those of the last ${span(stats.seconds)}.` : "")});

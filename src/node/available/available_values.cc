@@ -126,6 +126,7 @@ AvailableValues::AvailableValues(available::Coordinator* coordinator, EngineOpti
       shard_(options, process.commands, process.types, process.config, process.clock) {
   keyspace().expiry().SuspendExpiry(true);
   keyspace().pools().ForgoFills();
+  keyspace().packing().Forgo();
   keyspace().pools().workload().Stop();
   session_.internal = true;
   coordinator->set_values(this);

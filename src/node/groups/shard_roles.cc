@@ -150,6 +150,7 @@ void ShardRoles::FlushForOther(PartitionId partition, Term term, UnitNumber numb
   if (state_->locks.Has(partition)) KeyLeases::Suspend(*state_);
   if (may_flush) {
     keyspace.pools().NoteCleared(db, partition);
+    keyspace.packing().NoteCleared(db);
     for (const DbIndex flushed : db ? std::vector{*db} : keyspace.NonEmptyDatabases()) {
       keyspace.partitions().Flush(flushed, partition);
     }

@@ -219,6 +219,7 @@ void CopyApplier::Run(DbIndex db, Batch* batched) {
 
 void CopyApplier::FlushCopies(PartitionId partition, DbIndex db, bool all) {
   Keyspace& copies = state_->copies();
+  copies.packing().NoteCleared(all ? std::nullopt : std::optional(db));
   PartitionData data = copies.partitions().TakePartition(partition);
   PartitionData kept;
   const auto stays = [&](const auto& part) {

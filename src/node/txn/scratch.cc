@@ -52,6 +52,7 @@ Scratch::Scratch(const ShardGroupsParts& parts)
       &no_log_;
   shard_.keyspace().pools().StandInFor(&parts.shard->keyspace().pools());
   shard_.keyspace().pools().ForgoFills();
+  shard_.keyspace().packing().Forgo();
   shard_.keyspace().pools().workload().ReportTo(&parts.shard->keyspace().pools().workload(),
                                                 Workload::Reads::kAlsoByKey);
   shard_.services().cluster_version = parts.shard->services().cluster_version;

@@ -168,7 +168,10 @@ void Trial::RunOnAll(const Step& step) {
   const int64_t db_count = DatabasesOfNode(parts_.state->parts.options->command);
   for (uint32_t db = 0; step.args[0] == "FLUSHALL" && db < db_count; ++db)
     concerned.emplace_back(db);
-  for (const DbIndex db : concerned) served_->pools().NoteCleared(db, parts_.partition);
+  for (const DbIndex db : concerned) {
+    served_->pools().NoteCleared(db, parts_.partition);
+    served_->packing().NoteCleared(db);
+  }
   if (std::ranges::none_of(concerned, [this](DbIndex db) { return Count(db) > 0; })) return;
   const KeptEffect effect{.db = step.db, .args = step.args};
   ApplyToAll(effect);

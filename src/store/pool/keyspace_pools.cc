@@ -251,9 +251,9 @@ size_t KeyspacePools::CountSomeOf(PartitionTable& table, size_t entries_max) {
     const auto count = [&](const Entry* entry) {
       if (!is_all_new && keyspace_->HashOf(entry->key()) < census.counted_below) return;
       const size_t outside = entry->boxed() ? keyspace_->ops(*entry).outside_bytes(*entry) : 0;
-      const PoolUsage usage{1, entry->has_expiry() ? 1 : 0,
-                            static_cast<int64_t>(entry->allocated_bytes() + outside),
-                            OutsizedPart(static_cast<int64_t>(outside))};
+      const PoolUsage usage{
+          1, entry->has_expiry() ? 1 : 0, static_cast<int64_t>(entry->allocated_bytes() + outside),
+          OutsizedPart(static_cast<int64_t>(outside)), keyspace_->usage().SavedBytes(*entry)};
       const PoolId id = IdOf(census.db, entry->key());
       if (id >= census.by_pool.size()) census.by_pool.resize(id + size_t{1});
       census.by_pool[id].Add(usage);

@@ -69,6 +69,11 @@ Status ParseOption(const std::string& word, std::string_view value, PoolRule* ru
   if (word == "policy") return ParsePolicy(value, rule);
   if (word == "min") return ParseShare(word, value, &rule->min);
   if (word == "max") return ParseShare(word, value, &rule->max);
+  if (word == "compress") {
+    rule->compresses = EqualsIgnoreCase(value, "yes");
+    if (rule->compresses || EqualsIgnoreCase(value, "no")) return Status::Ok();
+    return Status::InvalidArgument("compress takes yes or no");
+  }
   const int64_t number = ParseInt64(value).value_or(-1);
   if (word == "db") {
     if (number < 0 || number > UINT16_MAX)
@@ -80,7 +85,7 @@ Status ParseOption(const std::string& word, std::string_view value, PoolRule* ru
   if (time == std::end(kTimeWords)) {
     return Status::InvalidArgument("'" + ShownData(word) +
                                    "' is not one of db, prefix, policy, min, max, ttl, max-ttl, "
-                                   "fill-wait, grace, stale-ttl and expire-early");
+                                   "fill-wait, grace, stale-ttl, expire-early and compress");
   }
   if (number < 0 || number > time->max) {
     return Status::InvalidArgument(word + " takes 0 to " + std::to_string(time->max) + " " +
@@ -145,6 +150,7 @@ std::vector<std::string> WordsOf(const PoolRule& rule) {
   for (const TimeWord& time : kTimeWords) {
     if (rule.*time.field != 0) add(time.name, std::to_string(rule.*time.field));
   }
+  if (!rule.compresses) add("compress", "no");
   return words;
 }
 

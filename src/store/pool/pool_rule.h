@@ -52,6 +52,7 @@ struct PoolRule {
   int64_t grace_s = 0;
   int64_t stale_ttl_ms = 0;
   int64_t expire_early_ms = 0;
+  bool compresses = true;  // under value-compression auto
 
   bool leases_fills() const { return fill_wait_ms != 0 || heeds_deletions() || changes_fills(); }
   // Whether the deletion of a key that is missing has an effect.

@@ -22,12 +22,14 @@ struct PoolUsage {
   int64_t expiries = 0;        // keys with a deadline
   int64_t bytes = 0;           // as KeyspaceUsage counts them
   int64_t outsized_bytes = 0;  // part of bytes: the OutsizedPart of each value
+  int64_t saved_bytes = 0;     // by packing
 
   void Add(const PoolUsage& other, int64_t times = 1) {
     keys += times * other.keys;
     expiries += times * other.expiries;
     bytes += times * other.bytes;
     outsized_bytes += times * other.outsized_bytes;
+    saved_bytes += times * other.saved_bytes;
   }
   int64_t weighed_bytes() const { return bytes - outsized_bytes; }
   int64_t KeysIn(KeyScope scope) const { return scope == KeyScope::kAll ? keys : expiries; }

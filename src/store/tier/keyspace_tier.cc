@@ -11,6 +11,7 @@
 #include "base/user_data.h"
 #include "store/flush_key.h"
 #include "store/keyspace.h"
+#include "store/packing/packed_entry.h"
 
 namespace torc {
 namespace {
@@ -162,7 +163,7 @@ Entry* KeyspaceTier::Decode(std::string_view key, const ColdRow& row) const {
 StatusOr<FoundEntry> KeyspaceTier::Install(DbIndex db, const KeyRef& key, const ColdRow& row) {
   Entry* entry = Decode(key.text, row);
   if (entry == nullptr) return DamagedRow();
-  entry = Entry::Backed(entry, row.facts.size_class);
+  entry = Entry::Backed(keyspace_->packing().PackLoaded(entry), row.facts.size_class);
   const AccessClock& clock = keyspace_->pools().ClockOf(db, key.text);
   // Under these a read is no use, and a key that is only read would leave again at once.
   if (clock.kind() == ClockKind::kFifo || clock.kind() == ClockKind::kLrm) {
@@ -279,7 +280,9 @@ void KeyspaceTier::Adopt(KeptTier::Table kept) {
 
 bool KeyspaceTier::MaySpill(const Entry& entry) const {
   if (entry.key() == kFlushKey || entry.key().size() > kColdKeyBytesMax) return false;
-  const size_t bytes = entry.boxed() ? keyspace_->ops(entry).outside_bytes(entry) : 0;
+  const size_t bytes = entry.is_packed() ? entry.packing().text_bytes
+                       : entry.boxed()   ? keyspace_->ops(entry).outside_bytes(entry)
+                                         : 0;
   return bytes <= static_cast<size_t>(tier_->options().value_bytes_max) &&
          (entry.type() != ValueType::kVectorSet || bytes <= kColdVectorSetBytesMax);
 }
@@ -288,11 +291,13 @@ Status KeyspaceTier::WriteRow(PartitionTable& table, const Entry& entry, uint64_
                               RowFacts* facts) {
   value_.Clear();
   row_.Clear();
-  tier_->codec().encode(keyspace_->ops(entry), entry, &value_);
+  const TypeOps& ops = keyspace_->ops(entry).plain();
+  const PlainEntry plain(ops, entry);
+  tier_->codec().encode(ops, *plain, &value_);
   facts->size_class = RowFacts::ClassOf(entry.key().size() + value_.size());
   const ColdRow row{.type = entry.type(),
                     .encoding = entry.encoding(),
-                    .boxed = entry.boxed(),
+                    .boxed = plain->boxed(),
                     .clock = entry.clock(),
                     .facts = *facts};
   row.AppendHeader(&row_);

@@ -311,6 +311,11 @@ void KeySample::Fill(FollowedKey* key, size_t bytes, uint32_t deadline) {
   caches_.Fill(PlaceOf(*key), kAllScales & ~spared, deadline, now());
 }
 
+void KeySample::NoteResized(DbIndex db, uint64_t hash, size_t bytes) {
+  FollowedKey* const key = Find(db, hash);
+  if (key != nullptr && key->bytes != 0) caches_.Resize(key, static_cast<uint32_t>(bytes));
+}
+
 void KeySample::Renew(FollowedKey* key, const Entry& entry) {
   const uint32_t deadline = DeadlineOf(entry);
   key->ttl = TtlOf(deadline);

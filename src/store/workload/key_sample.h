@@ -47,6 +47,7 @@ class KeySample {
     key->written_at = event_;
     if (entry.has_expiry() || key->ttl != FollowedKey::kNever) Renew(key, entry);
   }
+  void NoteResized(DbIndex db, uint64_t hash, size_t bytes);
   // A collection grows slowly as a rule, and to weigh it takes a look-up: one change in eight does that.
   void NoteChanging(DbIndex db, const KeyRef& ref, const Entry& entry) {
     FollowedKey* const key = Find(db, ref.hash);

@@ -28,11 +28,13 @@ struct PrefixFigures {
   double followed_keys = 0;
   double followed_bytes = 0;
   double unread_bytes = 0;
+  double saved_bytes = 0;  // by packing
 };
 inline constexpr std::array kPrefixFigures = {
     &PrefixFigures::keys,          &PrefixFigures::bytes,          &PrefixFigures::expiries,
     &PrefixFigures::ttl_ms,        &PrefixFigures::hits,           &PrefixFigures::misses,
-    &PrefixFigures::followed_keys, &PrefixFigures::followed_bytes, &PrefixFigures::unread_bytes};
+    &PrefixFigures::followed_keys, &PrefixFigures::followed_bytes, &PrefixFigures::unread_bytes,
+    &PrefixFigures::saved_bytes};
 
 struct PrefixRow {
   DbIndex db{};

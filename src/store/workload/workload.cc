@@ -83,6 +83,11 @@ KeySurvey& Workload::survey() {
   if (parts_ != nullptr && db != kSystemDb) sample().NoteChanging(db, key, entry);
 }
 
+void Workload::NoteResized(DbIndex db, const KeyRef& key, const Entry& entry) {
+  if (key.hash < sampled_below_ && parts_ != nullptr)
+    sample().NoteResized(db, key.hash, keyspace_->usage().EntryBytes(entry));
+}
+
 [[gnu::noinline]] void Workload::SampleDeletion(DbIndex db, uint64_t hash, const Entry* entry) {
   const bool stays_in_larger_cache =
       entry != nullptr && (entry->ExpiredAt(keyspace_->now()) || keyspace_->tier() != nullptr);

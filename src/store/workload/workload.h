@@ -71,6 +71,8 @@ class Workload {
     if (key.hash < sampled_below_ && entry.boxed()) [[unlikely]]
       SampleChange(db, key, entry);
   }
+  // Its value is the same in another form.
+  void NoteResized(DbIndex db, const KeyRef& key, const Entry& entry);
   // A command has removed the key, or would have if it existed.
   void NoteDeleted(DbIndex db, const KeyRef& key) {
     if (key.hash < sampled_below_) [[unlikely]]

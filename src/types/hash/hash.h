@@ -16,11 +16,15 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
+#include <string>
 #include <string_view>
 #include <utility>
 
+#include "base/check.h"
 #include "ds/record_trie.h"
 #include "store/entry.h"
+#include "store/packing/packed_entry.h"
 #include "store/type_ops.h"
 #include "store/value_limits.h"
 
@@ -39,8 +43,11 @@ class HashView {
 
   HashView() = default;
   HashView(HashEncoding encoding, void* box) : encoding_(encoding), box_(box) {}
+  // The entry must not be packed: see PlainHash.
   explicit HashView(const Entry& entry)
-      : HashView(static_cast<HashEncoding>(entry.encoding()), entry.value_box()) {}
+      : HashView(static_cast<HashEncoding>(entry.encoding()), entry.value_box()) {
+    TORC_DCHECK(!entry.is_packed(), "a hash is unpacked before it is read");
+  }
 
   HashEncoding encoding() const { return encoding_; }
   uint64_t size() const { return is_trie() ? trie().size() : records().count(); }
@@ -138,6 +145,16 @@ void HashView::ForEach(Fn&& fn) const {
 }
 
 extern const TypeOps kHashType;
+
+// A hash for reading, whether or not it is packed.
+inline PlainEntry PlainHash(const Entry& entry) {
+  return {kHashType, entry};
+}
+
+// --- Packed (hash_flat.cc)
+std::optional<FlatValue> FlattenHash(const Entry& entry, std::string* scratch);
+Entry* UnflattenHash(const Entry& packed, Entry::Shape shape);
+size_t PackedHashSize(const Entry& packed);
 
 // --- On disk (hash_codec.cc): what kHashType consists of.
 inline constexpr uint32_t kHashRdbTypes =

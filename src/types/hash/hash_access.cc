@@ -11,7 +11,8 @@ FoundHash ReadHash(CommandContext& context, const KeyRef& key) {
   FoundHash out;
   out.wrong_type = RefuseOtherType(context, entry, ValueType::kHash);
   if (entry == nullptr || out.wrong_type) return out;
-  out.view = HashView(*entry);
+  out.plain = PlainHash(*entry);
+  out.view = HashView(*out.plain);
   if (entry->PartsDueAt(context.now)) [[unlikely]] {
     out.without_due = out.view.Clone();
     out.without_due.TakeDue(context.now.value(), SIZE_MAX, [](std::string_view) {});
@@ -24,6 +25,10 @@ FoundHash ReadHash(CommandContext& context, const KeyRef& key) {
 WritableHash WriteHash(CommandContext& context, const KeyRef& key) {
   WritableHash out{.key = key, .found = context.Write(key)};
   out.wrong_type = RefuseOtherType(context, out.found.entry, ValueType::kHash);
+  if (out.found && !out.wrong_type) {
+    out.found.entry =
+        context.Owner(key).packing().OpenForWrite(context.session.db, key, out.found.entry);
+  }
   return out;
 }
 

@@ -17,6 +17,7 @@ struct FoundHash {
   HashView view;
   // What the view reads while due fields may not be removed (CLIENT PAUSE): the hash without them.
   HashValue without_due = {};
+  PlainEntry plain = {};  // what it reads otherwise
 
   HashView::Field Find(std::string_view field) const {
     if (!exists || field.size() > CompactBlock::kElementBytesMax) return {};

@@ -140,7 +140,8 @@ void SaveFieldsAsValkey(const HashView& hash, RdbWriter& writer) {
 }  // namespace
 
 uint8_t HashRdbType(const Entry& entry) {
-  return static_cast<uint8_t>(HashView(entry).is_trie() ? RdbType::kHash : RdbType::kHashListpack);
+  const bool is_trie = static_cast<HashEncoding>(entry.encoding()) == HashEncoding::kHashtable;
+  return static_cast<uint8_t>(is_trie ? RdbType::kHash : RdbType::kHashListpack);
 }
 
 void SaveHash(const Entry& entry, RdbWriter& writer) {

@@ -9,9 +9,9 @@ namespace torc {
 namespace {
 
 std::string_view EncodingName(const Entry& entry) {
-  const HashView hash(entry);
-  if (hash.is_trie()) return "hashtable";
-  return hash.records().parts() == kKeyValueRank ? "listpackex" : "listpack";
+  if (static_cast<HashEncoding>(entry.encoding()) == HashEncoding::kHashtable) return "hashtable";
+  const bool has_ranks = !entry.is_packed() && HashView(entry).records().parts() == kKeyValueRank;
+  return has_ranks ? "listpackex" : "listpack";
 }
 
 void FreeValue(Entry* entry) {
@@ -36,7 +36,7 @@ size_t OutsideBytes(const Entry& entry) {
 }
 
 size_t Length(const Entry& entry) {
-  return HashView(entry).size();
+  return entry.is_packed() ? PackedHashSize(entry) : HashView(entry).size();
 }
 
 uint64_t DigestValue(const Entry& entry, uint64_t seed) {
@@ -81,6 +81,9 @@ const TypeOps kHashType = {.name = "hash",
                            .length = Length,
                            .digest = DigestValue,
                            .prefetch_part = PrefetchField,
+                           .flatten = FlattenHash,
+                           .unflatten = UnflattenHash,
+                           .of_packed = PackedOpsOf<kHashType>,
                            .take_due_parts = TakeDueParts,
                            .parts_expiry = {"HDEL", EventClass::kHash, "hexpired", true},
                            .save_deadlines = SaveHashDeadlines,

@@ -12,8 +12,8 @@ bool OpenHyperLogLog(CommandContext& context, const KeyRef& key, WritableString*
   *string = WriteStringPart(context, key);
   if (string->wrong_type || !CheckHyperLogLog(context, string->entry())) return false;
   const Entry* const entry = string->entry();
-  if (entry == nullptr || entry->encoding() == static_cast<uint8_t>(StringEncoding::kRaw) ||
-      IsItem(*entry)) {
+  if (entry == nullptr || IsItem(*entry) ||
+      (entry->encoding() == static_cast<uint8_t>(StringEncoding::kRaw) && !entry->is_packed())) {
     return true;
   }
   const std::string bytes(StringView(*entry).text());

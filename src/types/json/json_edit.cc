@@ -22,7 +22,11 @@ JsonEdit::JsonEdit(CommandContext& context, std::string_view key, Pace& pace)
       key_(context.Key(key)),
       pace_(&pace),
       entry_(context.WritePart(key_).entry) {
-  if (entry_ == nullptr || entry_->type() == ValueType::kJson) return;
+  if (entry_ == nullptr) return;
+  if (entry_->type() == ValueType::kJson) {
+    entry_ = context.Owner(key_).packing().OpenForWrite(context.session.db, key_, entry_);
+    return;
+  }
   entry_ = nullptr;
   Fail(errors::kWrongType);
 }

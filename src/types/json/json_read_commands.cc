@@ -121,8 +121,10 @@ std::vector<std::string_view> TakeGetArguments(ArgCursor& args, JsonStyle* style
 }
 
 void JsonGet(CommandContext& context, ArgCursor args) {
-  const Entry* const entry = context.Read(context.Key(args.Key()));
+  const Entry* entry = context.Read(context.Key(args.Key()));
   if (RefuseOtherType(context, entry, ValueType::kJson)) return;
+  const PlainEntry plain = entry == nullptr ? PlainEntry() : PlainJson(*entry);
+  entry = plain.get();
   if (entry != nullptr && args.remaining() <= 1) {
     // A path without a sign at its start could be the name of an option.
     const std::string_view path = args.AtEnd() ? "." : args.Peek();
@@ -154,9 +156,9 @@ void JsonMget(CommandContext& context, ArgCursor args) {
     text.Clear();
     JsonPrinter printer(&text, {}, JsonReplyBytesMax(context), &yielder);
     const bool is_json = entry != nullptr && entry->type() == ValueType::kJson;
-    const std::string error =
-        is_json ? PrintMatches(context, path, JsonOf(*entry), !path.is_legacy(), printer, yielder)
-                : "";
+    const std::string error = is_json ? PrintMatches(context, path, JsonOf(*PlainJson(*entry)),
+                                                     !path.is_legacy(), printer, yielder)
+                                      : "";
     if (error == kJsonTooMuchWork) return context.reply.Error(error);
     if (out.size() + text.size() > JsonReplyBytesMax(context))
       return context.reply.Error(kJsonReplyTooLong);
@@ -204,8 +206,9 @@ class MatchReader {
     if (path.RefuseInvalid(reply)) return;
     const Entry* const entry = context_->Read(context_->Key(key));
     if (RefuseOtherType(*context_, entry, ValueType::kJson)) return;
+    const PlainEntry plain = entry == nullptr ? PlainEntry() : PlainJson(*entry);
     JsonMatches matches;
-    if (entry != nullptr && !path.Select(*context_, JsonOf(*entry), yielder_, &matches))
+    if (entry != nullptr && !path.Select(*context_, JsonOf(*plain), yielder_, &matches))
       return reply.Error(kJsonTooMuchWork);
     const auto fits = [&](JsonView value) { return !rule.kind || value.kind() == *rule.kind; };
     if (rule.is_wrapped) aside_.Array(1);

@@ -4,6 +4,7 @@
 
 #include "base/hash.h"
 #include "persist/rdb_format.h"
+#include "store/packing/packing_job.h"
 #include "types/json/json.h"
 #include "types/json/json_value.h"
 
@@ -30,6 +31,33 @@ void CopyJson(const Entry& from, Entry* to) {
   to->set_value_box(JsonValue::Sharing(JsonChunkOf(from)).Release());
 }
 
+// Values are not counted; 16 bytes stand for one.
+size_t JsonValueCount(const Entry& entry) {
+  return 1 + (entry.is_packed() ? entry.packing().text_bytes : JsonOf(entry).packed_bytes()) / 16;
+}
+
+// A document without nodes is one run of bytes already. A larger one is printed, which its head tells.
+std::optional<FlatValue> FlattenJson(const Entry& entry, std::string* scratch) {
+  const JsonView root = JsonOf(entry);
+  if (!root.is_node()) return FlatValue{{}, root.item()};
+  if (root.packed_bytes() > PackingJob::kStepBytes) return std::nullopt;
+  AppendJsonText(root, scratch);
+  if (scratch->size() > PackingJob::kStepBytes) return std::nullopt;
+  return FlatValue{"t", *scratch};
+}
+
+Entry* UnflattenJson(const Entry& packed, Entry::Shape shape) {
+  shape.boxed = true;
+  shape.inline_bytes = Entry::kBoxBytes;
+  Entry* const entry = Entry::New(packed.key(), shape);
+  const std::string text = UnpackedText(packed);
+  JsonChunk* const chunk = PackedHeadOf(packed).empty() ? NewJsonChunk({text, 1, false})
+                                                        : ParseJson(text).value.Release();
+  TORC_CHECK(chunk != nullptr, "a document that was printed can be parsed");
+  entry->set_value_box(chunk);
+  return entry;
+}
+
 // Nodes stay where they are.
 bool RelocateJson(Entry* entry, BlockMover& mover, uint64_t* /*place*/, size_t /*items_max*/) {
   entry->set_value_box(mover.MoveUnshared(entry->value_box()));
@@ -45,10 +73,12 @@ const TypeOps kJsonType = {
     .free_value = [](Entry* entry) { ReleaseJsonChunk(JsonChunkOf(*entry)); },
     .copy_value = CopyJson,
     .outside_bytes = JsonOutsideBytes,
-    // Values are not counted; 16 bytes stand for one.
-    .length = [](const Entry& entry) -> size_t { return 1 + JsonOf(entry).packed_bytes() / 16; },
+    .length = JsonValueCount,
     .digest = [](const Entry& entry,
                  uint64_t seed) { return DigestJsonValue(JsonOf(entry), seed); },
+    .flatten = FlattenJson,
+    .unflatten = UnflattenJson,
+    .of_packed = PackedOpsOf<kJsonType>,
     .relocate = RelocateJson,
     .rdb_types = RdbTypes({RdbType::kModule}),
     .reads_module = IsJsonModule,

@@ -8,11 +8,10 @@
 
 #include "store/entry.h"
 #include "store/type_ops.h"
+#include "types/json/json.h"
 #include "types/json/json_bytes.h"
 
 namespace torc {
-
-extern const TypeOps kJsonType;
 
 inline JsonChunk* JsonChunkOf(const Entry& entry) {
   return static_cast<JsonChunk*>(entry.value_box());

@@ -152,7 +152,8 @@ constexpr CommandSpec kFieldpexpireat = ExpirePartsSpec(
 std::optional<int64_t> DeadlineOfPart(const Entry& entry, std::string_view part) {
   if (part.size() > CompactBlock::kElementBytesMax) return std::nullopt;
   if (entry.type() == ValueType::kSet) return SetView(entry).DeadlineOf(CompactNeedle(part));
-  const HashView::Field field = HashView(entry).Find(CompactNeedle(part));
+  const PlainEntry plain = PlainHash(entry);
+  const HashView::Field field = HashView(*plain).Find(CompactNeedle(part));
   return field ? std::optional(field.rank()) : std::nullopt;
 }
 

@@ -16,7 +16,8 @@ std::optional<std::string> FieldOf(const CommandContext& context, const Entry& e
   if (entry.type() != ValueType::kHash || field.size() > CompactBlock::kElementBytesMax) {
     return std::nullopt;
   }
-  const HashView::Field found = HashView(entry).Find(CompactNeedle(field));
+  const PlainEntry plain = PlainHash(entry);
+  const HashView::Field found = HashView(*plain).Find(CompactNeedle(field));
   if (!found) return std::nullopt;
   const int64_t deadline_ms = found.rank();
   if (deadline_ms != kUnranked && deadline_ms < context.now.value()) return std::nullopt;

@@ -3,10 +3,12 @@
 // ItemHeader: what memcached's clients keep with a value. Only a string that has any of it has the
 // encoding kItem, whose bytes are:
 //
-//   1 byte      bits 0-1 size of the flags, 2 has a CAS, 3 stale, 4 won, 5 fetched, 6 packed
+//   1 byte      bits 0-1 size of the flags, 2 has a CAS, 3 stale, 4 won, 5 fetched
 //   0, 1, 2, 4  flags
 //   0 or 8      CAS
-//   the text, or with bit 6 its packed form
+//   the text
+//
+// In a packed entry the header is the head (store/packing/packed_entry.h).
 
 #include <cstddef>
 #include <cstdint>
@@ -32,14 +34,12 @@ struct ItemHeader {
 class StoredItemHeader {
  public:
   static constexpr size_t kBytesMax = 13;
-  enum class Text : bool { kPlain, kPacked };
 
   // Writes the header at `to`, which has room for kBytesMax, and returns its size.
-  static size_t Write(const ItemHeader& header, Text text, char* to) {
+  static size_t Write(const ItemHeader& header, char* to) {
     const int size_code = header.flags > 0xffff ? 3 : header.flags > 0xff ? 2 : header.flags > 0;
     to[0] = static_cast<char>(size_code | (header.cas != 0 ? kHasCasBit : 0) |
-                              header.marks << kMarksShift | (header.is_fetched ? kFetchedBit : 0) |
-                              (text == Text::kPacked ? kPackedBit : 0));
+                              header.marks << kMarksShift | (header.is_fetched ? kFetchedBit : 0));
     const StoredItemHeader stored(to);
     StoreLe(to + 1, header.flags);
     StoreLe(to + 1 + stored.flag_bytes(), header.cas);
@@ -49,7 +49,6 @@ class StoredItemHeader {
 
   explicit StoredItemHeader(const char* bytes) : bytes_(bytes) {}
   size_t size_bytes() const { return 1 + flag_bytes() + (Has(kHasCasBit) ? sizeof(uint64_t) : 0); }
-  bool is_packed() const { return Has(kPackedBit); }
   bool is_fetched() const { return Has(kFetchedBit); }
   ItemHeader Read() const {
     const size_t size = flag_bytes();
@@ -66,7 +65,6 @@ class StoredItemHeader {
   static constexpr int kHasCasBit = 4;
   static constexpr int kMarksShift = 3;
   static constexpr int kFetchedBit = 32;
-  static constexpr int kPackedBit = 64;
 
   bool Has(int bit) const { return (bytes_[0] & bit) != 0; }
   size_t flag_bytes() const { return size_t{1} << (bytes_[0] & 3) >> 1; }

@@ -11,6 +11,7 @@
 #include "base/share_count.h"
 #include "persist/rdb_format.h"
 #include "persist/rdb_writer.h"
+#include "store/packing/packed_entry.h"
 
 namespace torc {
 namespace {
@@ -98,7 +99,7 @@ void StoreInt(Entry* entry, int64_t value) {
   std::memcpy(entry->mutable_inline_value(), &value, sizeof(value));
 }
 
-// The bytes as they lie there: of a packed text, the packed ones.
+// The bytes of a value that is not packed, with an item's header.
 std::string_view RawText(const Entry& entry) {
   if (!entry.boxed()) return entry.inline_value();
   const Blob* blob = BlobOf(entry);
@@ -107,19 +108,19 @@ std::string_view RawText(const Entry& entry) {
 
 // Whether the bytes of the entry's blob are the text itself.
 bool HasPlainBlob(const Entry& entry) {
-  return entry.boxed() && EncodingOf(entry) < StringEncoding::kPacked;
+  return entry.boxed() && !entry.is_packed() && !IsItem(entry);
 }
 
-// A text, or its packed form.
-struct StoredText {
-  std::string_view bytes;
-  bool is_packed;
-};
+StoredItemHeader HeaderOfItem(const Entry& item) {
+  return StoredItemHeader((item.is_packed() ? PackedHeadOf(item) : RawText(item)).data());
+}
 
-StoredText StoredTextOf(std::string_view bytes, StringEncoding encoding) {
-  if (encoding != StringEncoding::kItem) return {bytes, encoding == StringEncoding::kPacked};
-  const StoredItemHeader header(bytes.data());
-  return {bytes.substr(header.size_bytes()), header.is_packed()};
+// Of a value that is neither an int nor packed.
+std::string_view PlainText(const Entry& entry) {
+  std::string_view bytes = RawText(entry);
+  if (IsItem(entry)) [[unlikely]]
+    bytes.remove_prefix(StoredItemHeader(bytes.data()).size_bytes());
+  return bytes;
 }
 
 uint32_t ClockFor(const StringPlace& place) {
@@ -173,6 +174,16 @@ Entry* PutInline(const StringPlace& place, std::string_view bytes, StringEncodin
   return entry;
 }
 
+// Null, and nothing is put, if the text does not shrink.
+[[gnu::noinline]] Entry* PutPacked(const StringPlace& place, const FlatValue& value,
+                                   StringEncoding encoding, int64_t expiry_ms) {
+  return place.keyspace->packing().PutPacked(place.db, place.key, place.found,
+                                             {.encoding = static_cast<uint8_t>(encoding),
+                                              .expiry_ms = expiry_ms,
+                                              .clock = ClockFor(place)},
+                                             value);
+}
+
 // The blob of a boxed entry, which nobody else reads any more.
 Blob* OwnBlob(Entry* entry) {
   Blob* const shared = BlobOf(*entry);
@@ -218,30 +229,28 @@ StringView::StringView(const Entry& entry) {
     text_ = digits_->view();
     return;
   }
-  text_ = RawText(entry);
-  if (EncodingOf(entry) >= StringEncoding::kPacked) [[unlikely]]
-    Decode(EncodingOf(entry));
+  if (entry.is_packed()) [[unlikely]] {
+    Unpack(entry);
+  } else {
+    text_ = PlainText(entry);
+  }
 }
 
-void StringView::Decode(StringEncoding encoding) {
-  const StoredText stored = StoredTextOf(text_, encoding);
-  text_ = stored.bytes;
-  if (!stored.is_packed) return;
-  const size_t text_bytes = TextPacker::TextBytes(text_);
+[[gnu::noinline]] void StringView::Unpack(const Entry& packed) {
+  const size_t text_bytes = packed.packing().text_bytes;
   unpacked_ = std::make_unique_for_overwrite<char[]>(text_bytes);
-  TextPacker::Unpack(text_, unpacked_.get());
+  UnpackText(packed, unpacked_.get());
   text_ = {unpacked_.get(), text_bytes};
 }
 
 std::optional<int64_t> IntegerOf(const Entry& entry) {
   if (EncodingOf(entry) == StringEncoding::kInt) return LoadInt(entry);
-  const StoredText stored = StoredTextOf(RawText(entry), EncodingOf(entry));
-  if (stored.is_packed) return std::nullopt;  // too long for a number
-  return ParseInt64(stored.bytes);
+  if (entry.is_packed()) return std::nullopt;  // too long for a number
+  return ParseInt64(PlainText(entry));
 }
 
 std::shared_ptr<const char> ShareText(const Entry& entry, std::string_view text) {
-  if (entry.type() != ValueType::kString || !entry.boxed()) return nullptr;
+  if (entry.type() != ValueType::kString || !entry.boxed() || entry.is_packed()) return nullptr;
   Blob* const blob = BlobOf(entry);
   if (blob->data() != text.data() || ShareCount::Owners(blob->refs) >= kCopiesMax) return nullptr;
   ShareCount::Add(blob->refs);
@@ -250,8 +259,7 @@ std::shared_ptr<const char> ShareText(const Entry& entry, std::string_view text)
 
 size_t StringBytes(const Entry& entry) {
   if (EncodingOf(entry) == StringEncoding::kInt) return StringView(entry).text().size();
-  const StoredText stored = StoredTextOf(RawText(entry), EncodingOf(entry));
-  return stored.is_packed ? TextPacker::TextBytes(stored.bytes) : stored.bytes.size();
+  return entry.is_packed() ? entry.packing().text_bytes : PlainText(entry).size();
 }
 
 [[gnu::flatten]] Entry* SetString(const StringPlace& place, std::string_view text,
@@ -265,19 +273,16 @@ size_t StringBytes(const Entry& entry) {
       return PutInline(place, text, StringEncoding::kEmbstr, expiry_ms);
     }
   }
-  StringEncoding encoding = StringEncoding::kRaw;
-  const ValueLimits& limits = place.keyspace->options().limits;
-  if (TextPacker::Wants(limits, text.size()) && form != StringForm::kRaw) [[unlikely]] {
-    const std::string_view packed = place.keyspace->packer().Pack(limits.packing, text);
-    if (!packed.empty()) {
-      text = packed;
-      encoding = StringEncoding::kPacked;
-    }
+  if (place.keyspace->options().limits.PacksAtOnce(text.size()) && form != StringForm::kRaw)
+      [[unlikely]] {
+    if (Entry* const packed = PutPacked(place, {{}, text}, StringEncoding::kRaw, expiry_ms))
+      return packed;
   }
-  if (text.size() <= Entry::kInlineBytesMax) return PutInline(place, text, encoding, expiry_ms);
+  if (text.size() <= Entry::kInlineBytesMax)
+    return PutInline(place, text, StringEncoding::kRaw, expiry_ms);
   Blob* blob = KeepRequest(place, text);
   if (blob == nullptr) blob = static_cast<Blob*>(NewStringBox(text));
-  return PutBlob(place, blob, encoding, expiry_ms);
+  return PutBlob(place, blob, StringEncoding::kRaw, expiry_ms);
 }
 
 [[gnu::noinline]] void* NewStringBox(std::string_view bytes) {
@@ -302,11 +307,12 @@ Entry* SetInteger(const StringPlace& place, int64_t value, int64_t expiry_ms) {
 }
 
 ItemHeader ItemHeaderOf(const Entry& string) {
-  return IsItem(string) ? StoredItemHeader(RawText(string).data()).Read() : ItemHeader();
+  return IsItem(string) ? HeaderOfItem(string).Read() : ItemHeader();
 }
 
 void MarkFetched(Entry* string) {
-  if (!IsItem(*string) || StoredItemHeader(RawText(*string).data()).is_fetched()) return;
+  if (!IsItem(*string) || HeaderOfItem(*string).is_fetched()) return;
+  if (string->is_packed()) return StoredItemHeader::MarkFetched(MutablePackedHeadOf(string));
   if (!string->boxed()) return StoredItemHeader::MarkFetched(string->mutable_inline_value());
   Blob* const blob = BlobOf(*string);
   if (ShareCount::IsOne(blob->refs)) StoredItemHeader::MarkFetched(blob->data());
@@ -315,17 +321,13 @@ void MarkFetched(Entry* string) {
 Entry* SetItem(const StringPlace& place, const ItemHeader& header, std::string_view text,
                int64_t expiry_ms) {
   if (header.empty()) return SetString(place, text, expiry_ms);
-  auto form = StoredItemHeader::Text::kPlain;
-  const ValueLimits& limits = place.keyspace->options().limits;
-  if (TextPacker::Wants(limits, text.size())) {
-    const std::string_view packed = place.keyspace->packer().Pack(limits.packing, text);
-    if (!packed.empty()) {
-      text = packed;
-      form = StoredItemHeader::Text::kPacked;
-    }
-  }
   char bytes[Entry::kInlineBytesMax];
-  const size_t header_bytes = StoredItemHeader::Write(header, form, bytes);
+  const size_t header_bytes = StoredItemHeader::Write(header, bytes);
+  if (place.keyspace->options().limits.PacksAtOnce(text.size())) {
+    const FlatValue value{{bytes, header_bytes}, text};
+    if (Entry* const packed = PutPacked(place, value, StringEncoding::kItem, expiry_ms))
+      return packed;
+  }
   const size_t size_bytes = header_bytes + text.size();
   if (size_bytes <= sizeof(bytes)) {
     std::copy(text.begin(), text.end(), bytes + header_bytes);
@@ -340,8 +342,7 @@ LoadedValue WithItemHeader(const LoadedValue& string, const ItemHeader& header,
                            std::string* scratch) {
   const auto encoding = static_cast<StringEncoding>(string.encoding);
   std::string bytes(StoredItemHeader::kBytesMax, '\0');
-  bytes.resize(StoredItemHeader::Write(
-      header, StoredItemHeader::Text{encoding == StringEncoding::kPacked}, bytes.data()));
+  bytes.resize(StoredItemHeader::Write(header, bytes.data()));
   if (auto* const blob = static_cast<Blob*>(string.box)) {
     bytes.append(blob->data(), blob->size_bytes);
     Unref(blob);
@@ -379,6 +380,7 @@ StringEdit ResizeString(const StringPlace& place, size_t size_bytes) {
   TORC_DCHECK(entry != nullptr, "only an existing string is resized");
   TORC_DCHECK(size_bytes >= StringBytes(*entry), "a string is never cut");
   if (HasPlainBlob(*entry)) {
+    entry->set_heat(Heat::kStaysPlain);
     UndoPatch* patch = nullptr;
     if (UndoLog* const undo =
             place.keyspace->undo().BeforePatch(place.db, place.key.partition, entry)) {
@@ -401,13 +403,14 @@ StringEdit ResizeString(const StringPlace& place, size_t size_bytes) {
   if (size_bytes > Entry::kInlineBytesMax) {
     Blob* blob = NewBlob(size_bytes, CapacityToGrow(size_bytes), Content::kZeros);
     std::memcpy(blob->data(), old.text().data(), kept);
-    PutBlob(place, blob, StringEncoding::kRaw, expiry_ms);
+    PutBlob(place, blob, StringEncoding::kRaw, expiry_ms)->set_heat(Heat::kStaysPlain);
     return StringEdit(blob->data());
   }
   std::string bytes(old.text().substr(0, kept));
   bytes.resize(size_bytes, '\0');
-  return StringEdit(
-      PutInline(place, bytes, StringEncoding::kRaw, expiry_ms)->mutable_inline_value());
+  entry = PutInline(place, bytes, StringEncoding::kRaw, expiry_ms);
+  entry->set_heat(Heat::kStaysPlain);
+  return StringEdit(entry->mutable_inline_value());
 }
 
 namespace {
@@ -419,7 +422,6 @@ std::string_view EncodingName(const Entry& entry) {
     case StringEncoding::kEmbstr:
       return "embstr";
     case StringEncoding::kRaw:
-    case StringEncoding::kPacked:
       return "raw";
     case StringEncoding::kItem:
       return StringBytes(entry) <= kEmbstrBytesMax ? "embstr" : "raw";
@@ -521,6 +523,26 @@ int64_t ReferenceCount(const Entry& entry) {
   return shared ? INT32_MAX : 1;
 }
 
+std::optional<FlatValue> FlattenString(const Entry& entry, std::string* /*scratch*/) {
+  const std::string_view bytes = RawText(entry);
+  // An undo patch needs the box back, which only a long string gets.
+  if (entry.boxed() && bytes.size() <= Entry::kInlineBytesMax) return std::nullopt;
+  const std::string_view text = PlainText(entry);
+  return FlatValue{bytes.substr(0, bytes.size() - text.size()), text};
+}
+
+Entry* UnflattenString(const Entry& packed, Entry::Shape shape) {
+  const std::string_view head = PackedHeadOf(packed);
+  const size_t size_bytes = head.size() + packed.packing().text_bytes;
+  shape.boxed = size_bytes > Entry::kInlineBytesMax;
+  shape.inline_bytes = shape.boxed ? Entry::kBoxBytes : size_bytes;
+  Entry* const entry = Entry::New(packed.key(), shape);
+  if (shape.boxed) entry->set_value_box(NewBlob(size_bytes, size_bytes));
+  char* const bytes = shape.boxed ? BlobOf(*entry)->data() : entry->mutable_inline_value();
+  UnpackText(packed, std::ranges::copy(head, bytes).out);
+  return entry;
+}
+
 uint64_t DigestValue(const Entry& entry, uint64_t seed) {
   if (const ItemHeader header = ItemHeaderOf(entry); !header.empty()) {
     const uint64_t words[] = {header.cas, header.flags, header.marks};
@@ -533,10 +555,9 @@ uint64_t DigestValue(const Entry& entry, uint64_t seed) {
 
 std::unique_ptr<ClonedValue> CloneString(const Entry& entry) {
   if (!entry.boxed()) return nullptr;
-  const StoredText stored = StoredTextOf(RawText(entry), EncodingOf(entry));
-  // A packed text is unpacked as a whole anyhow; value-compression-max-bytes bounds it.
-  if (stored.is_packed || stored.bytes.size() <= RdbWriter::kCompressedBytesMax) return nullptr;
-  return std::make_unique<ClonedBlob>(BlobOf(entry), stored.bytes, ItemHeaderOf(entry));
+  const std::string_view text = PlainText(entry);
+  if (text.size() <= RdbWriter::kCompressedBytesMax) return nullptr;
+  return std::make_unique<ClonedBlob>(BlobOf(entry), text, ItemHeaderOf(entry));
 }
 
 const TypeOps kStringType = {.name = "string",
@@ -548,6 +569,9 @@ const TypeOps kStringType = {.name = "string",
                              .text_bytes = StringBytes,
                              .reference_count = ReferenceCount,
                              .digest = DigestValue,
+                             .flatten = FlattenString,
+                             .unflatten = UnflattenString,
+                             .of_packed = PackedOpsOf<kStringType>,
                              .share_value = ShareBlob,
                              .restore_bytes = RestoreBytes,
                              .relocate = Relocate,

@@ -6,12 +6,11 @@
 //   kInt     8 bytes inline, an int64; made when the text set is its canonical form
 //   kEmbstr  the bytes inline, at most 44; as they were set
 //   kRaw     the bytes inline up to Entry::kInlineBytesMax, else a Blob outside with room to grow
-//   kPacked  compressed (store/text_packer.h), inline or in a Blob: a long text that was set or
-//            loaded as a whole while value-compression was on. Clients see a kRaw. What changes a
-//            part of it leaves a kRaw behind, so that a text that is written bit by bit is not
-//            packed each time.
-//   kItem    a header with memcached's flags and CAS (item_header.h), then the text, which may be
-//            packed; inline or in a Blob. Every other write of the value drops the header.
+//   kItem    a header with memcached's flags and CAS (item_header.h), then the text; inline or in a
+//            Blob. Every other write of the value drops the header.
+//
+// A kRaw or a kItem may be packed (store/packing/README.md). What changes a part of it leaves it plain
+// until it is set or loaded again, so that a text that is written bit by bit is not packed each time.
 //
 // The names and the boundary of 44 are Redis's: OBJECT ENCODING shows them.
 
@@ -31,7 +30,8 @@
 
 namespace torc {
 
-enum class StringEncoding : uint8_t { kInt, kEmbstr, kRaw, kPacked, kItem };
+// Rows of the disk tier have these numbers.
+enum class StringEncoding : uint8_t { kInt, kEmbstr, kRaw, kItem = 4 };
 
 inline constexpr size_t kEmbstrBytesMax = 44;
 // Growth of a Blob by at most this much beyond what is asked.
@@ -45,8 +45,7 @@ class StringView {
   std::string_view text() const { return text_; }
 
  private:
-  // For the encodings whose bytes are not the text.
-  void Decode(StringEncoding encoding);
+  void Unpack(const Entry& packed);
 
   std::optional<DecimalText> digits_;
   std::unique_ptr<char[]> unpacked_;

@@ -55,13 +55,6 @@ LoadedValue LoadText(RdbReader& reader, const ValueLimits& limits) {
   }
   value.encoding = static_cast<uint8_t>(text.size() <= kEmbstrBytesMax ? StringEncoding::kEmbstr
                                                                        : StringEncoding::kRaw);
-  if (TextPacker::Wants(limits, text.size())) {
-    const std::string_view packed = reader.packer().Pack(limits.packing, text);
-    if (!packed.empty()) {
-      text = packed;
-      value.encoding = static_cast<uint8_t>(StringEncoding::kPacked);
-    }
-  }
   if (text.size() <= Entry::kInlineBytesMax) {
     value.inline_bytes = reader.scratch().assign(text);
   } else {

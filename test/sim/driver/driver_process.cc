@@ -44,6 +44,10 @@ void DriverProcess::MakeShards() {
   options.command.databases = world_->options.databases;
   options.memory_max = world_->memory_bytes_max;
   if (options.memory_max != 0) options.eviction.policy = EvictionPolicy::kVolatileLru;
+  if (world_->packs_values && options.memory_max == 0) {
+    options.keyspace.limits.packing = PackingKind::kAuto;
+    options.keyspace.limits.packing_is_forced = true;
+  }
   server_options_.io_uring = false;
   server_options_.busy_poll_us = 0;
   first.services().process->entropy = &host_;

@@ -58,6 +58,7 @@ struct DriverMachine {
 class DriverWorld {
  public:
   explicit DriverWorld(uint64_t seed) : rng(seed) {
+    packs_values = seed % 11 == 5;
     options.live.compare_interval_s = seed % 13 == 0 ? 1 : 0;
   }
 
@@ -129,6 +130,8 @@ class DriverWorld {
   uint64_t thread_moves = 0;        // likewise
   int64_t memory_bytes_max = 0;     // maxmemory, with volatile-lru; 0: none
   bool drops_stale_copies = false;  // at each turn, and not only when memory is nearly full
+  bool packs_values =
+      false;  // all, as soon as they are written; not where memory is to become full
   bool has_tier = false;
   int64_t disk_bytes_max = INT64_MAX / 2;  // of a tier
   SimTime forgotten_at{0};                 // when a disk has last lost what was acknowledged

@@ -35,7 +35,7 @@ int64_t Usage(EngineHarness& engine, const std::string& key) {
   return engine.Ask("MEMORY USAGE " + key).integer;
 }
 
-TEST_CASE("value-compression is off by default") {
+TEST_CASE("value-compression is off in an engine that is embedded") {
   EngineHarness engine;
   CHECK(engine.Run("CONFIG GET value-compression") == "[\"value-compression\", \"no\"]");
   engine.RunArgs({"SET", "k", Prose(5000)});

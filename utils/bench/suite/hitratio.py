@@ -96,6 +96,8 @@ class Client:
 def _measure(bench, options, name, policy, stream):
     ranks = Ranks(42)
     extra = f"--maxmemory {options.memory} --maxmemory-policy {policy}"
+    if name == "ours":
+        extra += " --value-compression no"  # the values are runs of one byte
     with bench.start(name, extra=extra) as server:
         client = Client(server.port)
         hits = counted = 0

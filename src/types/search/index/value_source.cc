@@ -118,12 +118,14 @@ std::optional<std::string> ValueSource::Text(const Entry& entry, UnixMs now,
                                              Matches matches) const {
   if (is_key_) return std::string(entry.key());
   if (!on_json_) {
-    const HashView::Field field = HashView(entry).Find(CompactNeedle(identifier_));
+    const PlainEntry plain = PlainHash(entry);
+    const HashView::Field field = HashView(*plain).Find(CompactNeedle(identifier_));
     if (!field || HasFieldExpired(field.leaf, field.at, now)) return std::nullopt;
     return std::string(CompactText(field.value()).view());
   }
+  const PlainEntry plain = PlainJson(entry);
   std::vector<JsonView> found;
-  if (path_ == nullptr || !path_->Select(JsonOf(entry), &found) || found.empty())
+  if (path_ == nullptr || !path_->Select(JsonOf(*plain), &found) || found.empty())
     return std::nullopt;
   std::string text;
   if (matches == Matches::kAll) {
@@ -142,8 +144,9 @@ const char* ValueSource::Collect(const Entry& entry, UnixMs now, const IndexFiel
     std::optional<std::string> text = Text(entry, now);
     return text ? CollectFromText(*std::move(text), field, values) : nullptr;
   }
+  const PlainEntry plain = PlainJson(entry);
   std::vector<JsonView> found;
-  if (!path_->Select(JsonOf(entry), &found)) return "The path takes too long";
+  if (!path_->Select(JsonOf(*plain), &found)) return "The path takes too long";
   for (const JsonView value : found) {
     if (const char* const wrong = CollectFromJson(value, field, values)) return wrong;
   }
@@ -155,11 +158,12 @@ std::vector<std::string> AllValuesOf(const Entry& entry, UnixMs now, ValueSource
   if (entry.type() == ValueType::kJson) {
     const bool is_array = matches == ValueSource::Matches::kAll;
     all = {"$", is_array ? "[" : ""};
-    AppendJsonText(JsonOf(entry), &all[1]);
+    AppendJsonText(JsonOf(*PlainJson(entry)), &all[1]);
     if (is_array) all[1] += ']';
     return all;
   }
-  const HashView hash(entry);
+  const PlainEntry plain = PlainHash(entry);
+  const HashView hash(*plain);
   all.reserve(2 * hash.size());
   hash.ForEach([&](RecordView records, RecordView::Place at) {
     if (HasFieldExpired(records, at, now)) return true;

@@ -1,0 +1,250 @@
+#include "store/packing/dictionary_shelf.h"
+
+#include <algorithm>
+#include <deque>
+#include <string>
+#include <utility>
+
+#include "store/packing/gain_watch.h"
+#include "store/packing/value_samples.h"
+
+namespace torc {
+namespace {
+
+constexpr size_t kDictionaryBytesMin = size_t{16} << 10;
+constexpr size_t kDictionaryBytesMax = size_t{256} << 10;
+constexpr size_t kSampledPerDictionaryByte = 16;
+constexpr size_t kDraftedBytesMin = size_t{32} << 10;
+constexpr size_t kTrainedBytesMin = size_t{64} << 10;
+// Below it a prefix gains less from a dictionary of its own than that takes.
+constexpr size_t kBranchBytesMin = size_t{16} << 20;
+
+size_t DictionaryBytesFor(size_t family_bytes) {
+  constexpr size_t kFamilyPerDictionaryByte = 300;
+  return std::clamp(family_bytes / kFamilyPerDictionaryByte, kDictionaryBytesMin,
+                    kDictionaryBytesMax);
+}
+
+}  // namespace
+
+// All is under the shelf's mutex.
+struct DictionaryShelf::Family {
+  enum class State : uint8_t { kSampling, kTraining, kSettled, kForgotten };
+  struct Dated {
+    DictionaryRef dictionary;
+    UnixMs made_at;
+  };
+
+  Family(Scope scope_in, UnixMs now, std::string prefix_in = {}, double share_in = 1)
+      : scope(scope_in), prefix(std::move(prefix_in)), share(share_in), current{{}, now} {}
+
+  size_t Bytes(size_t keyspace_bytes) const {
+    return std::max(offered_bytes,
+                    static_cast<size_t>(share * static_cast<double>(keyspace_bytes)));
+  }
+  bool IsOutgrown(size_t keyspace_bytes) const {
+    return DictionaryBytesFor(Bytes(keyspace_bytes)) >= 2 * dictionary_bytes &&
+           offered_bytes >= 2 * offered_when_trained + kTrainedBytesMin * 8;
+  }
+  void NoteGain(size_t plain_bytes, size_t stored_bytes) {
+    if (gains.WantsTraining(plain_bytes, stored_bytes) && state == State::kSettled)
+      state = State::kSampling;
+  }
+
+  Scope scope;
+  std::string prefix;
+  double share;  // of the bytes of its scope, about
+  State state = State::kSampling;
+  // Whether `current` is worth packing with. If not, it is a draft, retired, or none.
+  bool is_served = false;
+  Dated current;
+  std::deque<Dated> former;
+  size_t dictionary_bytes = 0;  // what the last training was asked for
+  size_t offered_bytes = 0;     // of all new values
+  size_t offered_when_trained = 0;
+  GainWatch gains;
+  ValueSamples samples;
+  size_t sampled_among_bytes = 0;  // Bytes() at the last sample
+  const void* sampled_by = nullptr;
+};
+
+DictionaryShelf::DictionaryShelf() = default;
+DictionaryShelf::~DictionaryShelf() = default;
+
+std::shared_ptr<DictionaryShelf::Family> DictionaryShelf::FamilyOf(const Offer& offer) {
+  const auto found = families_.find(offer.scope);
+  if (found != families_.end()) {
+    return *std::ranges::find_if(
+        found->second, [&](const auto& family) { return offer.key.starts_with(family->prefix); });
+  }
+  if (family_count_ >= kFamiliesMax) return nullptr;
+  ++family_count_;
+  return families_[offer.scope].emplace_back(std::make_shared<Family>(offer.scope, now_));
+}
+
+DictionaryShelf::Advice DictionaryShelf::Advise(const Offer& offer) {
+  const std::lock_guard lock(mutex_);
+  Advice advice{.family = FamilyOf(offer)};
+  if (advice.family == nullptr) return advice;
+  Family& family = *advice.family;
+  if (family.state == Family::State::kSettled && family.IsOutgrown(offer.keyspace_bytes)) {
+    Retire(&family.current.dictionary);
+    family.is_served = false;
+    family.state = Family::State::kSampling;
+  }
+  if (family.state == Family::State::kSampling) {
+    family.samples.Add(offer.key, family.prefix.size(), offer.text);
+    family.sampled_by = offer.walk;
+    family.sampled_among_bytes = family.Bytes(offer.keyspace_bytes);
+    const size_t sampled_bytes = family.samples.size_bytes();
+    if (offer.is_urgent && !family.is_served && !family.current.dictionary &&
+        sampled_bytes >= kDraftedBytesMin) {
+      family.current = {family.samples.Draft(), now_};
+      Retire(&family.current.dictionary);
+    }
+    if (sampled_bytes >= kSampledPerDictionaryByte * DictionaryBytesFor(family.sampled_among_bytes))
+      advice.training = BeginTraining(advice.family);
+  }
+  // A value that is packed already gains nothing from a draft.
+  if (!family.is_served && !(offer.is_urgent && offer.is_new && family.current.dictionary)) {
+    advice.kind = Advice::Kind::kWait;
+    return advice;
+  }
+  if (offer.is_new) family.offered_bytes += offer.text.size();
+  if (offer.is_new && family.gains.PassesOver()) {
+    advice.kind = Advice::Kind::kLeave;
+    family.NoteGain(offer.text.size(), offer.text.size());
+  }
+  advice.dictionary = family.current.dictionary;
+  return advice;
+}
+
+void DictionaryShelf::Report(const Advice& advice, size_t plain_bytes, size_t stored_bytes) {
+  if (advice.family == nullptr) return;
+  const std::lock_guard lock(mutex_);
+  if (advice.dictionary.id() == advice.family->current.dictionary.id())
+    advice.family->NoteGain(plain_bytes, stored_bytes);
+}
+
+std::vector<DictionaryShelf::Training> DictionaryShelf::EndSampling(const void* walk) {
+  const std::lock_guard lock(mutex_);
+  std::vector<std::shared_ptr<Family>> waiting;
+  for (const auto& [scope, families] : families_) {
+    for (const std::shared_ptr<Family>& family : families) {
+      if (family->state == Family::State::kSampling && !family->is_served &&
+          family->sampled_by == walk)
+        waiting.push_back(family);
+    }
+  }
+  std::vector<Training> trainings;
+  for (const std::shared_ptr<Family>& family : waiting) {
+    if (Training training = BeginTraining(family)) trainings.push_back(std::move(training));
+  }
+  return trainings;
+}
+
+// Returns nothing if the family does without a dictionary.
+DictionaryShelf::Training DictionaryShelf::BeginTraining(const std::shared_ptr<Family>& family) {
+  auto samples = std::make_shared<ValueSamples>(std::exchange(family->samples, {}));
+  family->sampled_by = nullptr;
+  const size_t bytes = std::min(DictionaryBytesFor(family->sampled_among_bytes),
+                                samples->size_bytes() / kSampledPerDictionaryByte * 2);
+  const bool has_room = limit_bytes() == 0 || Dictionary::ReadTotals().bytes < limit_bytes() / 32;
+  if (samples->size_bytes() < kTrainedBytesMin || !has_room) {
+    Shelve(family.get(), {}, 0);
+    return {};
+  }
+  family->state = Family::State::kTraining;
+  const double share_min =
+      static_cast<double>(kBranchBytesMin) / static_cast<double>(family->sampled_among_bytes + 1);
+  std::vector<std::shared_ptr<Family>>& scope = families_[family->scope];
+  for (ValueSamples::Branch& branch : samples->Branches(std::max(share_min, 0.02))) {
+    const auto is_same = [&](const auto& other) { return other->prefix == branch.prefix; };
+    if (family_count_ >= kFamiliesMax || std::ranges::any_of(scope, is_same)) continue;
+    ++family_count_;
+    scope.push_back(std::make_shared<Family>(family->scope, now_, std::move(branch.prefix),
+                                             family->share * branch.share));
+  }
+  std::ranges::stable_sort(scope, std::greater(),
+                           [](const auto& each) { return each->prefix.size(); });
+  return [this, family, samples = std::move(samples), bytes]() mutable {
+    DictionaryRef trained = std::exchange(samples, nullptr)->Train(bytes);
+    const std::lock_guard lock(mutex_);
+    if (family->state == Family::State::kTraining) Shelve(family.get(), std::move(trained), bytes);
+  };
+}
+
+void DictionaryShelf::Shelve(Family* family, DictionaryRef trained, size_t dictionary_bytes) {
+  constexpr size_t kFormerMax = 3;
+  if (family->is_served && family->current.dictionary) family->former.push_back(family->current);
+  if (family->former.size() > kFormerMax) {
+    Retire(&family->former.front().dictionary);
+    family->former.pop_front();
+  }
+  if (!family->is_served) retirement_count_.fetch_add(1, std::memory_order_release);
+  if (trained) trained_count_.fetch_add(1, std::memory_order_release);
+  family->current = {std::move(trained), now_};
+  family->is_served = true;
+  family->state = Family::State::kSettled;
+  family->dictionary_bytes = dictionary_bytes;
+  family->offered_when_trained = family->offered_bytes;
+  family->gains.NoteTrained();
+}
+
+void DictionaryShelf::Retire(DictionaryRef* dictionary) {
+  if (!*dictionary || (*dictionary)->is_retired()) return;
+  (*dictionary)->Retire();
+  retirement_count_.fetch_add(1, std::memory_order_release);
+}
+
+void DictionaryShelf::Forget(std::optional<DbIndex> db) {
+  const std::lock_guard lock(mutex_);
+  std::erase_if(families_, [&](auto& scope) {
+    if (db && scope.first.db != *db) return false;
+    for (const std::shared_ptr<Family>& family : scope.second) {
+      Retire(&family->current.dictionary);
+      for (Family::Dated& former : family->former) Retire(&former.dictionary);
+      *family = Family(family->scope, now_);
+      family->state = Family::State::kForgotten;
+    }
+    family_count_ -= scope.second.size();
+    return true;
+  });
+}
+
+void DictionaryShelf::Tick(const Circumstances& circumstances) {
+  const UnixMs now = circumstances.now;
+  limit_bytes_.store(circumstances.limit_bytes, std::memory_order_relaxed);
+  if (pools_mark_.exchange(circumstances.pools_mark) != circumstances.pools_mark) Forget({});
+  const std::lock_guard lock(mutex_);
+  now_ = now;
+  for (const auto& [scope, families] : families_) {
+    for (const std::shared_ptr<Family>& family : families) {
+      std::erase_if(family->former, [&](Family::Dated& former) {
+        if (now >= former.made_at + kRenewalMs) Retire(&former.dictionary);
+        return former.dictionary->is_retired() || !former.dictionary->is_shared();
+      });
+      if (now < family->current.made_at + kRenewalMs || family->state == Family::State::kTraining)
+        continue;
+      Retire(&family->current.dictionary);
+      family->current = {.dictionary = {}, .made_at = now};
+      family->samples = {};
+      family->is_served = false;
+      family->state = Family::State::kSampling;
+    }
+  }
+}
+
+void DictionaryShelf::set_runner(std::function<void(Training)> runner) {
+  const std::lock_guard lock(mutex_);
+  runner_ = std::move(runner);
+}
+
+void DictionaryShelf::Run(Training training) {
+  std::unique_lock lock(mutex_);
+  if (runner_) return runner_(std::move(training));
+  lock.unlock();
+  training();
+}
+
+}  // namespace torc

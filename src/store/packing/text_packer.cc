@@ -1,0 +1,91 @@
+#include "store/packing/text_packer.h"
+
+#include <lz4.h>
+
+#include <algorithm>
+
+#include "base/check.h"
+#include "store/packing/zstd_library.h"
+
+namespace torc {
+namespace {
+
+ZSTD_DCtx* UnpackingContext() {
+  thread_local const std::unique_ptr<ZSTD_DCtx, decltype(&ZSTD_freeDCtx)> context = [] {
+    std::unique_ptr<ZSTD_DCtx, decltype(&ZSTD_freeDCtx)> made(ZSTD_createDCtx(), ZSTD_freeDCtx);
+    TORC_CHECK(made != nullptr, "a context fits");
+    ZSTD_DCtx_setParameter(made.get(), ZSTD_d_format, ZSTD_f_zstd1_magicless);
+    return made;
+  }();
+  return context.get();
+}
+
+}  // namespace
+
+void TextPacker::FreeContext::operator()(ZSTD_CCtx* context) const {
+  ZSTD_freeCCtx(context);
+}
+
+ZSTD_CCtx* TextPacker::ContextFor(DictionaryId dictionary, PackingEffort effort) {
+  constexpr size_t kHeldMax = 32;
+  if (context_ == nullptr) {
+    context_.reset(ZSTD_createCCtx_advanced(kZstdMemoryInTransit));
+    TORC_CHECK(context_ != nullptr, "a context fits");
+    ZSTD_CCtx_setParameter(context_.get(), ZSTD_c_format, ZSTD_f_zstd1_magicless);
+    ZSTD_CCtx_setParameter(context_.get(), ZSTD_c_contentSizeFlag, 0);
+    ZSTD_CCtx_setParameter(context_.get(), ZSTD_c_dictIDFlag, 0);
+  }
+  // A dictionary's tables have a level of their own.
+  const int level = effort == PackingEffort::kQuick ? 1 : 5;
+  ZSTD_CCtx_setParameter(context_.get(), ZSTD_c_compressionLevel, level);
+  if (dictionary == kZstdAlone) {
+    ZSTD_CCtx_refCDict(context_.get(), nullptr);
+    return context_.get();
+  }
+  const auto found = std::ranges::find_if(held_, [&](const HeldTables& held) {
+    return held.dictionary.id() == dictionary && held.effort == effort;
+  });
+  if (found != held_.end()) {
+    std::rotate(found, found + 1, held_.end());
+  } else {
+    std::erase_if(held_, [](const HeldTables& held) { return held.dictionary->is_retired(); });
+    if (held_.size() == kHeldMax) held_.erase(held_.begin());
+    held_.push_back(
+        {DictionaryRef(dictionary), effort, Dictionary::Of(dictionary)->MatchTables(effort)});
+  }
+  ZSTD_CCtx_refCDict(context_.get(), held_.back().tables.get());
+  return context_.get();
+}
+
+void TextPacker::Append(std::string_view text, DictionaryId dictionary, PackingEffort effort,
+                        std::string* out) {
+  const bool is_lz4 = dictionary == kLz4Alone;
+  const size_t from = out->size();
+  const size_t room_bytes =
+      std::max(ZSTD_compressBound(text.size()), size_t{LZ4_COMPRESSBOUND(text.size())});
+  out->resize_and_overwrite(from + room_bytes, [&](char* begin, size_t /*size*/) {
+    const size_t bytes = is_lz4 ? static_cast<size_t>(LZ4_compress_default(
+                                      text.data(), begin + from, static_cast<int>(text.size()),
+                                      static_cast<int>(room_bytes)))
+                                : ZSTD_compress2(ContextFor(dictionary, effort), begin + from,
+                                                 room_bytes, text.data(), text.size());
+    TORC_CHECK(bytes > 0 && bytes <= room_bytes, "there is room for any text");
+    return from + bytes;
+  });
+}
+
+[[gnu::noinline]] void TextPacker::Unpack(std::string_view packed, DictionaryId dictionary,
+                                          char* to, size_t text_bytes) {
+  size_t bytes = 0;
+  if (dictionary == kLz4Alone) {
+    bytes = static_cast<size_t>(LZ4_decompress_safe(
+        packed.data(), to, static_cast<int>(packed.size()), static_cast<int>(text_bytes)));
+  } else {
+    bytes = ZSTD_decompress_usingDDict(
+        UnpackingContext(), to, text_bytes, packed.data(), packed.size(),
+        dictionary == kZstdAlone ? nullptr : Dictionary::Of(dictionary)->for_unpacking());
+  }
+  TORC_CHECK(bytes == text_bytes, "what was packed here is unpacked here");
+}
+
+}  // namespace torc

@@ -1,0 +1,46 @@
+#pragma once
+
+// TextPacker: makes texts smaller, by Zstandard or LZ4. It keeps the library's working memory from
+// one text to the next, up to 2 MB.
+//
+// A packed text is what the library made of it, without any header: whoever keeps it keeps its plain
+// size and the DictionaryId. With Zstandard, the packed pieces of a text may follow one another.
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "store/packing/dictionary.h"
+
+struct ZSTD_CCtx_s;
+
+namespace torc {
+
+class TextPacker {
+ public:
+  // Appends the packed form of `text`, which may be longer than that.
+  void Append(std::string_view text, DictionaryId dictionary, PackingEffort effort,
+              std::string* out);
+
+  // `packed` is all that Append made of a text of `text_bytes`.
+  static void Unpack(std::string_view packed, DictionaryId dictionary, char* to, size_t text_bytes);
+
+ private:
+  struct FreeContext {
+    void operator()(ZSTD_CCtx_s* context) const;
+  };
+  struct HeldTables {
+    DictionaryRef dictionary;
+    PackingEffort effort;
+    std::shared_ptr<const ZSTD_CDict_s> tables;
+  };
+
+  ZSTD_CCtx_s* ContextFor(DictionaryId dictionary, PackingEffort effort);
+
+  std::vector<HeldTables> held_;  // the most recently used is last
+  std::unique_ptr<ZSTD_CCtx_s, FreeContext> context_;
+};
+
+}  // namespace torc

@@ -1,0 +1,185 @@
+#include "store/packing/dictionary_shelf.h"
+
+#include <doctest/doctest.h>
+
+#include <set>
+#include <string>
+
+#include "store/packing/text_packer.h"
+#include "support/sample_rows.h"
+
+namespace torc {
+namespace {
+
+using Kind = DictionaryShelf::Advice::Kind;
+
+// Does with each value what a sweep would.
+class ShelfUser {
+ public:
+  ShelfUser() { PassMs(1); }
+
+  void PassMs(int64_t ms) { shelf.Tick({.now = now_ = now_ + ms}); }
+  DictionaryShelf::Advice Offer(const std::string& key, const std::string& text) {
+    DictionaryShelf::Advice advice = shelf.Advise({.scope = scope,
+                                                   .key = key,
+                                                   .text = text,
+                                                   .is_new = true,
+                                                   .is_urgent = is_urgent,
+                                                   .keyspace_bytes = keyspace_bytes,
+                                                   .walk = this});
+    if (advice.training) std::exchange(advice.training, {})();
+    if (advice.kind != Kind::kPack) return advice;
+    packed.clear();
+    packer_.Append(text, advice.dictionary.id(), PackingEffort::kQuick, &packed);
+    shelf.Report(advice, text.size(), std::min(text.size(), packed.size()));
+    return advice;
+  }
+  // Returns the dictionary of the last.
+  DictionaryRef OfferRows(uint64_t kind, int count, const std::string& prefix = "row:") {
+    DictionaryRef last;
+    for (int i = 0; i < count; ++i, ++number_)
+      last = Offer(prefix + std::to_string(number_), SampleRow(kind, number_)).dictionary;
+    return last;
+  }
+
+  DictionaryShelf shelf;
+  DictionaryShelf::Scope scope{};
+  size_t keyspace_bytes = size_t{4} << 20;
+  bool is_urgent = false;
+  std::string packed;
+
+ private:
+  UnixMs now_;
+  uint64_t number_ = 0;
+  TextPacker packer_;
+};
+
+TEST_CASE("a family waits for its dictionary, with which its rows shrink to a fifth") {
+  ShelfUser user;
+  CHECK(user.Offer("row:0", SampleRow(1, 0)).kind == Kind::kWait);
+  const DictionaryRef dictionary = user.OfferRows(1, 400);
+  REQUIRE(dictionary);
+  CHECK(!dictionary->is_retired());
+  const std::string row = SampleRow(1, 399);
+  CHECK(user.packed.size() < row.size() / 5);
+  std::string back(row.size(), ' ');
+  TextPacker::Unpack(user.packed, dictionary.id(), back.data(), back.size());
+  CHECK(back == row);
+}
+
+TEST_CASE("what is urgent is packed with a draft, which is retired from the start") {
+  ShelfUser user;
+  user.is_urgent = true;
+  const DictionaryRef draft = user.OfferRows(1, 50);
+  REQUIRE(draft);
+  CHECK(draft->is_retired());
+  CHECK(user.packed.size() < SampleRow(1, 0).size() / 4);
+}
+
+TEST_CASE("a value that begins like a trained dictionary is harmless in a draft") {
+  ShelfUser user;
+  user.is_urgent = true;
+  user.Offer("row:first", "\x37\xa4\x30\xec" + SampleNoise(1, 500));
+  CHECK(user.OfferRows(1, 50));
+}
+
+TEST_CASE("no dictionary crosses a database, a pool or a type") {
+  ShelfUser user;
+  std::set<DictionaryId> ids;
+  for (const DictionaryShelf::Scope scope : {DictionaryShelf::Scope{.db = DbIndex(0)},
+                                             {.db = DbIndex(1)},
+                                             {.db = DbIndex(0), .pool = 1},
+                                             {.db = DbIndex(0), .type = ValueType::kHash}}) {
+    user.scope = scope;
+    CHECK(user.Offer("row:0", SampleRow(1, 0)).kind == Kind::kWait);
+    ids.insert(user.OfferRows(1, 400).id());
+  }
+  CHECK(ids.size() == 4);
+}
+
+TEST_CASE("a dictionary is retired by a flush of its database, by other pools, and after a day") {
+  ShelfUser user;
+  const DictionaryRef first = user.OfferRows(1, 400);
+  user.shelf.Forget(DbIndex(1));
+  CHECK(!first->is_retired());
+  user.shelf.Forget(DbIndex(0));
+  CHECK(first->is_retired());
+
+  const DictionaryRef second = user.OfferRows(1, 400);
+  user.PassMs(DictionaryShelf::kRenewalMs - 1);
+  CHECK(!second->is_retired());
+  user.PassMs(1);
+  CHECK(second->is_retired());
+
+  const DictionaryRef third = user.OfferRows(1, 400);
+  CHECK(!third->is_retired());
+  user.shelf.Tick({.now = UnixMs(1), .pools_mark = 1});
+  CHECK(third->is_retired());
+}
+
+TEST_CASE("a dictionary that was being trained during a flush is not used") {
+  ShelfUser user;
+  DictionaryShelf::Training training;
+  for (uint64_t i = 0; !training; ++i) {
+    const std::string row = SampleRow(1, i);
+    training = user.shelf.Advise({.scope = {}, .key = "row:1", .text = row}).training;
+  }
+  const size_t count = Dictionary::ReadTotals().count;
+  user.shelf.Forget({});
+  training();
+  CHECK(Dictionary::ReadTotals().count == count);
+  CHECK(user.Offer("row:0", SampleRow(1, 0)).kind == Kind::kWait);
+}
+
+TEST_CASE("a family whose values drift gets a new dictionary, and its old values keep theirs") {
+  ShelfUser user;
+  const DictionaryRef old = user.OfferRows(1, 3200);
+  const DictionaryRef fresh = user.OfferRows(2, 4500);
+  CHECK(fresh.id() != old.id());
+  CHECK(user.packed.size() < SampleRow(2, 0).size() / 5);
+  CHECK(!old->is_retired());
+}
+
+TEST_CASE("large parts of a family get dictionaries of their own") {
+  ShelfUser user;
+  user.keyspace_bytes = size_t{60} << 20;
+  DictionaryRef users;
+  DictionaryRef posts;
+  for (int i = 0; i < 4500; ++i) {
+    users = user.OfferRows(1, 1, "shop:user:");
+    posts = user.OfferRows(2, 1, "shop:post:");
+  }
+  REQUIRE(users);
+  REQUIRE(posts);
+  CHECK(users.id() != posts.id());
+}
+
+TEST_CASE("a million families of one key each are one family") {
+  ShelfUser user;
+  user.keyspace_bytes = size_t{1} << 30;
+  const size_t count = Dictionary::ReadTotals().count;
+  Rng rng(1);
+  for (int i = 0; i < 6000; ++i) user.OfferRows(1, 1, RandomLetters(rng, 10) + ":");
+  CHECK(Dictionary::ReadTotals().count == count + 1);
+}
+
+TEST_CASE("values that do not shrink get no dictionary, and few of them are tried") {
+  ShelfUser user;
+  int tried_count = 0;
+  for (uint64_t i = 0; i < 2000; ++i) {
+    const DictionaryShelf::Advice advice = user.Offer("noise:1", SampleNoise(i, 1000));
+    CHECK(!advice.dictionary);
+    tried_count += advice.kind == Kind::kPack ? 1 : 0;
+  }
+  CHECK(tried_count > 32);
+  CHECK(tried_count < 100);
+}
+
+TEST_CASE("a family that did not shrink gets a dictionary when other values come") {
+  ShelfUser user;
+  for (uint64_t i = 0; i < 2000; ++i) user.Offer("row:1", SampleNoise(i, 1000));
+  CHECK(user.OfferRows(1, 6000));
+}
+
+}  // namespace
+}  // namespace torc
