@@ -35,6 +35,10 @@ class Plan(unittest.TestCase):
             self.assertAlmostEqual(plan.string_bytes(key_and_value) / measured, 1, delta=0.02)
         self.assertRegex(ask("--keys", "1e9", "--ops", "1e6", "--nodes", "10")[1], r"3 min to restart .* 3\.\d h to restore")
 
+    def test_values_that_pack_take_less(self):
+        for ratio, taken in (("1", "987 MB"), ("4", "255 MB"), ("1000", "41 MB")):
+            self.assertIn(f"keys take {taken}", ask("--keys", "1e6", "--value", "990", "--ops", "1", "--packing", ratio)[1])
+
     def test_more_of_anything_takes_no_fewer_nodes(self):
         def smallest(**more):
             words = {"keys": "1e9", "ops": "1e6", "memory": "64gb", "cores": "4", **more}

@@ -9,7 +9,7 @@ from typing import Callable
 from backup import available_keys
 from backup.dumped_keys import NO_DEADLINE, DumpedKeys
 from backup.pieces import Pieces, batches_of
-from backup.survey import Contents, Trial, survey
+from backup.survey import Contents, Trial, least_packed_bytes, survey
 from copying.available import Rules, describe_strong, rules_of, write_siblings
 from copying.compare import different
 from copying.copier import Copier
@@ -77,10 +77,13 @@ class Restore:
         self.place = with_database(with_all_keys(trial.place), max((name.db for name in contents.definitions), default=0))
         for name, why in find_unfit(contents.definitions, self.place).items():
             raise Refusal(f"the target does not take {name}: {why}")
-        room = _room_of(self.nodes)
-        if room is not None and trial.least_bytes > room:
-            raise Refusal(f"the keys take at least {trial.least_bytes:,} bytes, "
-                          f"and the target's maxmemory and maxdisk allow {room:,}")
+        room, packs = _room_of(self.nodes)
+        least_bytes = trial.least_bytes
+        if room is not None and least_bytes > room and packs:
+            self.say("the keys fit only if they pack well, so the backup is read once more to find out")
+            least_bytes = min(least_bytes, least_packed_bytes(pieces))
+        if room is not None and least_bytes > room:
+            raise Refusal(f"the keys take at least {least_bytes:,} bytes, and the target's maxmemory and maxdisk allow {room:,}")
         self._refuse_unless_empty()
         return contents
 
@@ -149,17 +152,18 @@ def _compare(copier: Copier, db: int, keys: list[bytes]) -> None:
     raise Refusal(f"{len(keys):,} keys of database {db} are not what they were, {min(keys)!r} for one")
 
 
-def _room_of(place: Place) -> int | None:
-    """The most bytes that a Torc can hold; None: no limit is known."""
+def _room_of(place: Place) -> tuple[int | None, bool]:
+    """The most bytes that a Torc can hold, or None if no limit is known; and whether it packs values."""
     try:
         primaries = nodes_of(place).find()
         node = Node(primaries.told_by, place.login)
         info, cluster = node.fields("INFO"), node.fields("CLUSTER", "INFO") if primaries.is_cluster else {}
     except (Refusal, ReplyError):  # a port or a right is lacking
-        return None
+        return None, False
     memory, disk = int(info.get("maxmemory", 0)), int(info.get("tier_limit_bytes", 0))
+    packs = info.get("value_compression", "no") != "no"
     if "torc_version" not in info or memory == 0:
-        return None
+        return None, packs
     if not cluster:
-        return memory + disk
-    return int(cluster.get("cluster_data_max_bytes", 0)) + disk * int(cluster["cluster_known_nodes"]) or None
+        return memory + disk, packs
+    return int(cluster.get("cluster_data_max_bytes", 0)) + disk * int(cluster["cluster_known_nodes"]) or None, packs

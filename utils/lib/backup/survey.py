@@ -1,6 +1,7 @@
 """The first pass over a backup: what it has, and whether a target would take it. Nothing is changed at the target."""
 from __future__ import annotations
 
+import math
 from contextlib import closing, suppress
 from dataclasses import dataclass, field
 from typing import Callable, Sequence
@@ -19,6 +20,7 @@ from copying.target import Refusal, Target
 from operating.node import polls
 
 UNUSED_SUFFIX = b"\0torc-backup:trial"
+CALM_POLLS = 4  # a server sees a new maxmemory at its next tick
 
 
 @dataclass
@@ -52,6 +54,28 @@ def survey(pieces: Pieces, visit: Callable[[Address], None] = lambda _: None) ->
     return contents
 
 
+def _bytes_of_keys(memory: dict[str, str]) -> int:
+    return sum(int(text.rpartition("bytes=")[2]) for name, text in memory.items() if name.startswith("mem_keys_"))
+
+
+def least_packed_bytes(pieces: Pieces) -> int:
+    """What the keys take under value-compression auto, less a tenth: a server with all of them may find better dictionaries."""
+    sizes = []
+
+    def weigh(server: Address) -> None:
+        with closing(Link(server)) as link:
+            link.ask("CONFIG", "SET", "value-compression", "auto", "maxmemory-policy", "noeviction",
+                     "maxmemory", int(info_of(link, "memory")["used_memory"]) * 3 // 2)
+            calm_polls = 0
+            for _ in polls(math.inf):
+                memory = info_of(link, "memory")
+                calm_polls = calm_polls + 1 if memory["packing_in_progress"] == "0" else 0
+                if calm_polls == CALM_POLLS:
+                    return sizes.append(_bytes_of_keys(memory))
+    survey(pieces, weigh)
+    return sum(sizes) * 9 // 10
+
+
 class Trial:
     """Offers each key to the target by a RESTORE whose deadline has passed: a server checks the user's rights and decodes the
     value, and stores nothing."""
@@ -75,9 +99,7 @@ class Trial:
                             dumped_bytes += dumped.least_bytes()
                         else:
                             dumped_bytes += self._offer(link, target, db, keys)
-            memory = info_of(link, "memory")
-        loaded_bytes = sum(int(text.rpartition("bytes=")[2]) for name, text in memory.items() if name.startswith("mem_keys_"))
-        self.least_bytes += min(dumped_bytes, loaded_bytes)
+            self.least_bytes += min(dumped_bytes, _bytes_of_keys(info_of(link, "memory")))
 
     @staticmethod
     def _offer(link: Link, target: Target, db: int, keys: Sequence[bytes]) -> int:
