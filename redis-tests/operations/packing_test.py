@@ -120,6 +120,14 @@ class OneServer(Packed):
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         self.assert_holds_all(replica.port, replica)
 
+    def test_a_replica_keeps_up_with_a_primary_that_has_room_to_spare(self):
+        primary = self.start('save ""', "repl-diskless-sync-delay 0", "maxmemory 0")
+        replica = self.start('save ""', f"replicaof 127.0.0.1 {primary.port}")
+        self.until(lambda: replica.figures("INFO", "replication")["master_link_status"] == "up", 120)
+        self.fill(primary.port)
+        self.until(lambda: replica.call("DBSIZE") == self.count, 120)
+        self.assertLess(figure(replica, "used_memory") - figure(replica, "mem_not_counted_for_evict"), 1.25 * self.limit_bytes)
+
     def test_freed_memory_goes_back_to_the_system(self):
         node = self.start('save ""', "maxmemory 0")
         if node.figures("INFO", "memory")["mem_allocator"] == "libc":

@@ -44,6 +44,12 @@ void PackingPace::TellShelf() {
                               .pools_mark = MarkOfPools(options.pools.get())});
 }
 
+size_t PackingPace::DataBytes() const {
+  size_t bytes = 0;
+  for (const Keyspace* each : BothKeyspaces(keyspace_)) bytes += each->usage().data_bytes();
+  return bytes;
+}
+
 size_t PackingPace::SavedBytes() const {
   size_t bytes = 0;
   for (const Keyspace* each : BothKeyspaces(keyspace_))
@@ -65,8 +71,11 @@ bool PackingPace::IsMemoryWanted(size_t shard_count) const {
 }
 
 PackingUrge PackingPace::Urge() const {
-  if (is_wanted_ && keyspace_->options().limits.packing_is_forced) return {true, true, false, true};
-  return {.packs_plain = is_wanted_, .is_pressed = is_pressed_, .is_thorough = is_quiet_};
+  const bool is_forced = is_wanted_ && keyspace_->options().limits.packing_is_forced;
+  return {.packs_plain = is_wanted_,
+          .is_pressed = is_pressed_,
+          .is_thorough = is_quiet_ && !is_forced,
+          .takes_hot = is_forced};
 }
 
 bool PackingPace::IsQuiet(int64_t passed_ns) {
@@ -89,7 +98,7 @@ size_t PackingPace::RoomForHotBytes(size_t free_bytes, size_t shard_count) const
 }
 
 int64_t PackingPace::PercentOfTime(size_t free_bytes) const {
-  if (Urge().is_pressed) return 75;
+  if (is_pressed_) return 75;
   if (!is_running_) return 0;
   if (is_quiet_) return 50;
   return free_bytes < budget_->limit_bytes() / 4 ? 25 : 10;
@@ -117,7 +126,8 @@ void PackingPace::EveryTick(size_t shard_count) {
   const size_t free_bytes = limit_bytes - std::min(limit_bytes, budget_->used_bytes());
   is_quiet_ = IsQuiet(passed_ns);
   is_wanted_ = IsMemoryWanted(shard_count);
-  is_pressed_ = is_wanted_ && (free_bytes < limit_bytes / 8 || keyspace_->pools().is_pressed());
+  is_pressed_ = is_wanted_ && (free_bytes < limit_bytes / 8 || keyspace_->pools().is_pressed() ||
+                               keyspace_->options().limits.packing_is_forced);
   is_running_ = false;
   for (Keyspace* each : BothKeyspaces(keyspace_)) {
     KeyspacePacking& packing = each->packing();
@@ -127,35 +137,41 @@ void PackingPace::EveryTick(size_t shard_count) {
     is_running_ |= packing.sweep()->is_in_lap();
   }
   allowance_ns_ = passed_ns * PercentOfTime(free_bytes) / 100;
+  if (!is_running_ && !is_pressed_) sliced_bytes_ = SIZE_MAX;
   if (is_wanted_) GiveBackPages();
 }
 
 bool PackingPace::StepSlice() {
-  // A replica and a node's copies are written whether or not there is room, so the slices must keep up.
-  const bool is_behind = is_wanted_ && budget_->ExcessBytes() > 0;
-  const int64_t slice_ns = is_behind ? 600'000 : 200'000;
+  constexpr int64_t kSliceNs = 200'000;
   constexpr int kStepsMax = 2000;  // a simulated clock stands still
-  const PackingUrge urge = Urge();
+  // A replica and a node's copies are written whether or not there is room. Above the limit a slice
+  // therefore lasts until it has freed what the turn has added.
+  const bool is_behind =
+      keyspace_->options().limits.packing == PackingKind::kAuto && budget_->ExcessBytes() > 0;
+  const size_t bytes_max = std::exchange(sliced_bytes_, DataBytes());
+  if (allowance_ns_ <= 0 && !is_behind) return false;
+  const PackingUrge urge =
+      is_behind ? PackingUrge{.packs_plain = true, .is_pressed = true} : Urge();
   BothKeyspaces both(keyspace_);
   if ((copies_come_first_ = !copies_come_first_)) both.Reverse();
-  int64_t begin_ns = 0;
+  const int64_t begin_ns = clock_->MonoNs();
   int64_t spent_ns = 0;
   int steps = 0;
+  const auto goes_on = [&] {
+    return (spent_ns < kSliceNs && steps < kStepsMax) ||
+           (is_behind && DataBytes() > bytes_max && budget_->ExcessBytes() > 0);
+  };
   is_running_ = false;
   for (Keyspace* each : both) {
     PackingSweep& sweep = *each->packing().sweep();
-    if (sweep.is_in_lap() && begin_ns == 0) begin_ns = clock_->MonoNs();
-    while (spent_ns < slice_ns && steps < kStepsMax &&
-           sweep.Step(urge) != PackingProgress::kRests) {
-      const int64_t now_ns = clock_->MonoNs();
-      if (begin_ns == 0) begin_ns = now_ns;
-      spent_ns = now_ns - begin_ns;
-      ++steps;
-    }
+    for (; goes_on() && sweep.Step(urge) != PackingProgress::kRests; ++steps)
+      spent_ns = clock_->MonoNs() - begin_ns;
     is_running_ |= sweep.is_in_lap();
   }
-  if (!is_behind) allowance_ns_ -= spent_ns;
-  return steps > 0 && allowance_ns_ > 0;
+  sliced_bytes_ = DataBytes();
+  longest_slice_ns_ = std::max(longest_slice_ns_, spent_ns);
+  allowance_ns_ -= spent_ns;
+  return steps > 0 && (allowance_ns_ > 0 || is_behind);
 }
 
 }  // namespace torc

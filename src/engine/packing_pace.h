@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 
 #include "engine/defrag.h"
 #include "store/keyspace.h"
@@ -23,7 +24,8 @@ class PackingPace {
 
   // A slice, once per turn; true if there is more to do at once.
   bool Step() {
-    if (allowance_ns_ <= 0) [[likely]]
+    // A node that only applies copies ticks once a second.
+    if (!is_running_ && !is_pressed_ && budget_->ExcessBytes() == 0) [[likely]]
       return false;
     return StepSlice();
   }
@@ -32,8 +34,11 @@ class PackingPace {
   // Lets the dictionaries, and whoever loads a file, know the time and the settings.
   void TellShelf();
   bool is_running() const { return is_running_; }
+  // Since the last call.
+  int64_t TakeLongestSliceNs() { return std::exchange(longest_slice_ns_, 0); }
 
  private:
+  size_t DataBytes() const;
   size_t SavedBytes() const;
   bool IsMemoryWanted(size_t shard_count) const;
   // Whether the shard has had next to nothing to do since the last call.
@@ -55,6 +60,8 @@ class PackingPace {
   bool copies_come_first_ = false;  // by turns
   int64_t allowance_ns_ = 0;        // what may still be spent until the next tick
   int64_t last_tick_ns_ = 0;
+  int64_t longest_slice_ns_ = 0;
+  size_t sliced_bytes_ = SIZE_MAX;  // DataBytes after the last slice
   uint64_t last_event_count_ = 0;
   size_t given_back_bytes_ = 0;  // SavedBytes when Defrag was last asked
 };

@@ -204,6 +204,7 @@ bool Shard::Tick() {
   stats_.NoteMemory(budget_.used_bytes());
   eviction_.Remind();
   NoteLatency("eviction-cycle", std::exchange(eviction_.stats().longest_slice_ns, 0));
+  NoteLatency("packing-cycle", packing_.TakeLongestSliceNs());
   eviction_peers_.Forget();
   const bool paused = MayNotRemoveKeys();
   const bool active_expiry = !paused && options_->command.active_expiry;

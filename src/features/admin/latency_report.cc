@@ -67,6 +67,10 @@ std::string AdviceFor(const std::string& event) {
     return "Keys were evicted for long at a stretch. A lower maxmemory-eviction-tenacity makes the "
            "stretches shorter.";
   }
+  if (event == "packing-cycle") {
+    return "Values were packed for long at a stretch, most likely to keep a replica or a node's "
+           "copies within maxmemory. More memory helps.";
+  }
   if (event.rfind("aof", 0) == 0) {
     return "The disk is slow. Faster storage, or appendfsync everysec instead of always, helps.";
   }

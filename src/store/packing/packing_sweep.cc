@@ -37,6 +37,7 @@ void PackingSweep::Tick(PackingUrge urge) {
   constexpr int64_t kRestMsMin = 1000;
   urge_ = urge;
   if (lap_) return;
+  packer_.DropRetired();
   const Changes changes = ChangesNow();
   const int64_t rest_ms =
       std::max(kRestMsMin, static_cast<int64_t>(changes.key_count / kKeysPerRestMs));
@@ -50,7 +51,8 @@ void PackingSweep::Tick(PackingUrge urge) {
                              (leftovers_.quick && urge.is_thorough) ||
                              keyspace_->stats().packed_reads != reads_at_lap_;
   if (may_have_retired || (urge.packs_plain && may_have_cold)) return BeginLap({});
-  packer_ = {};
+  // To build its tables again takes a millisecond or two, which a busy thread should not spend.
+  if (urge.is_thorough || !urge.packs_plain) packer_ = {};
 }
 
 // A lap costs the same however little it finds, so it waits until it will find enough.
@@ -204,7 +206,8 @@ PackingProgress PackingSweep::FreeSome(KeyspacePacking::Instead instead) {
   constexpr int kEffortMax = 200;
   constexpr int kEffortOfWalk = 12;
   constexpr PackingUrge kPressed{.packs_plain = true, .is_pressed = true};
-  constexpr PackingUrge kLastResort{true, true, true, true};
+  constexpr PackingUrge kLastResort{
+      .packs_plain = true, .is_pressed = true, .is_thorough = true, .takes_hot = true};
   for (int effort = 0; effort < kEffortMax;) {
     const bool is_last_resort = instead == KeyspacePacking::Instead::kRefusal &&
                                 (lap_ ? lap_->is_last_resort : !IsLapWanted(kPressed));

@@ -48,13 +48,17 @@ ZSTD_CCtx* TextPacker::ContextFor(DictionaryId dictionary, PackingEffort effort)
   if (found != held_.end()) {
     std::rotate(found, found + 1, held_.end());
   } else {
-    std::erase_if(held_, [](const HeldTables& held) { return held.dictionary->is_retired(); });
     if (held_.size() == kHeldMax) held_.erase(held_.begin());
     held_.push_back(
         {DictionaryRef(dictionary), effort, Dictionary::Of(dictionary)->MatchTables(effort)});
   }
   ZSTD_CCtx_refCDict(context_.get(), held_.back().tables.get());
   return context_.get();
+}
+
+void TextPacker::DropRetired() {
+  if (context_ != nullptr) ZSTD_CCtx_refCDict(context_.get(), nullptr);
+  std::erase_if(held_, [](const HeldTables& held) { return held.dictionary->is_retired(); });
 }
 
 void TextPacker::Append(std::string_view text, DictionaryId dictionary, PackingEffort effort,

@@ -24,6 +24,9 @@ class TextPacker {
   void Append(std::string_view text, DictionaryId dictionary, PackingEffort effort,
               std::string* out);
 
+  // Lets go of dictionaries that are retired.
+  void DropRetired();
+
   // `packed` is all that Append made of a text of `text_bytes`.
   static void Unpack(std::string_view packed, DictionaryId dictionary, char* to, size_t text_bytes);
 
