@@ -12,6 +12,7 @@ import tempfile
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 import side_by_side  # noqa: E402
+from cache_load import peak_resident_bytes  # noqa: E402
 from cluster_under_test import Node, ReplyError  # noqa: E402
 from free_ports import free_port  # noqa: E402
 from linked_case import LinkedCase  # noqa: E402
@@ -128,6 +129,11 @@ class OneServer(Packed):
         self.until(lambda: replica.call("DBSIZE") == self.count, 120)
         self.assertLess(figure(replica, "used_memory") - figure(replica, "mem_not_counted_for_evict"), 1.25 * self.limit_bytes)
 
+    def test_threads_with_room_to_spare_pack_nothing(self):
+        node = self.start('save ""', "maxmemory 1gb", threads=3)
+        self.fill(node.port)
+        self.assertEqual(figure(node, "packed_keys"), 0)
+
     def test_freed_memory_goes_back_to_the_system(self):
         node = self.start('save ""', "maxmemory 0")
         if node.figures("INFO", "memory")["mem_allocator"] == "libc":
@@ -176,6 +182,16 @@ class ThreeNodes(Packed):
         self.nodes[2].wipe()
         self.nodes[2].start()
         self.until(lambda: self.answers(self.nodes[2].standalone_port) and figure(self.nodes[2], "packed_keys") > 0.5 * self.count, 120)
+        self.assert_all_hold_all()
+
+    def test_a_single_partition_is_not_held_plain_while_it_arrives(self):
+        self.start("cluster-partitions 1", "cluster-durability none")
+        last = next(node for node in self.nodes if node.call("DBSIZE") == 0)
+        last.kill()
+        last.start()
+        self.until(lambda: self.answers(last.standalone_port) and figure(last, "packed_keys") > 0.5 * self.count, 120)
+        if last.figures("INFO", "memory")["mem_allocator"] != "libc":
+            self.assertLess(peak_resident_bytes(last), 1.33 * self.limit_bytes + 30 * MB)
         self.assert_all_hold_all()
 
     def test_partitions_move_to_a_fourth_node_and_a_flush_ends_all_dictionaries(self):

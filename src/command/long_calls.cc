@@ -21,7 +21,8 @@ uint64_t LengthOf(const Keyspace& owner, const Entry& entry) {
   constexpr size_t kBytesPerElement = 64;
   const TypeOps& type = owner.ops(entry);
   if (entry.type() != ValueType::kString) return type.length(entry);
-  return type.outside_bytes(entry) / kBytesPerElement;
+  return (entry.is_packed() ? entry.packing().text_bytes : type.outside_bytes(entry)) /
+         kBytesPerElement;
 }
 
 }  // namespace

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <span>
 #include <utility>
 
 #include "base/hash.h"
@@ -25,6 +24,11 @@ class BothKeyspaces {
  private:
   std::array<Keyspace*, 2> both_;
 };
+
+// One of several shards has an excess whenever it has used up its lease.
+bool IsAboveLimit(const MemoryBudget& budget) {
+  return budget.ExcessBytes() > 0 && budget.used_bytes() > budget.limit_bytes();
+}
 
 // Differs when keys have changed pools, or a pool whether it compresses.
 uint64_t MarkOfPools(const PoolTable* table) {
@@ -147,7 +151,7 @@ bool PackingPace::StepSlice() {
   // A replica and a node's copies are written whether or not there is room. Above the limit a slice
   // therefore lasts until it has freed what the turn has added.
   const bool is_behind =
-      keyspace_->options().limits.packing == PackingKind::kAuto && budget_->ExcessBytes() > 0;
+      keyspace_->options().limits.packing == PackingKind::kAuto && IsAboveLimit(*budget_);
   const size_t bytes_max = std::exchange(sliced_bytes_, DataBytes());
   if (allowance_ns_ <= 0 && !is_behind) return false;
   const PackingUrge urge =
@@ -159,7 +163,7 @@ bool PackingPace::StepSlice() {
   int steps = 0;
   const auto goes_on = [&] {
     return (spent_ns < kSliceNs && steps < kStepsMax) ||
-           (is_behind && DataBytes() > bytes_max && budget_->ExcessBytes() > 0);
+           (is_behind && DataBytes() > bytes_max && IsAboveLimit(*budget_));
   };
   is_running_ = false;
   for (Keyspace* each : both) {

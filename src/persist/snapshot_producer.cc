@@ -76,7 +76,8 @@ void SnapshotProducer::Visit(DbIndex db, const Entry& entry) {
   if (db == kSystemDb && !options_.with_system) return;
   ++key_count_;
   const TypeOps& ops = keyspace_->ops(entry);
-  work_bytes_ += kEntryWorkBytes + entry.size_bytes() + ops.outside_bytes(entry);
+  work_bytes_ +=
+      kEntryWorkBytes + entry.size_bytes() + ops.outside_bytes(entry) + entry.packing().text_bytes;
   std::unique_ptr<ClonedValue> clone;
   // A clone saves itself in this server's own form.
   const bool may_differ = options_.dialect != RdbDialect::kOwn && ops.save_in_dialect != nullptr;

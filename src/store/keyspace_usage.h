@@ -3,6 +3,7 @@
 // KeyspaceUsage: counts a keyspace's keys, deadlines and bytes, by database and type. Only ExpiryCount
 // includes the keys that are on disk.
 
+#include <algorithm>
 #include <vector>
 
 #include "store/database.h"
@@ -23,6 +24,10 @@ class KeyspaceUsage {
   static size_t InlineBytes(const Entry& entry) { return entry.allocated_bytes() + kSlotBytes; }
   // What packing saves of the entry; 0 for a plain one.
   int64_t SavedBytes(const Entry& entry) const;
+  // EntryBytes if it were plain, about: the measure of what it costs to read or send.
+  size_t PlainBytes(const Entry& entry) const {
+    return EntryBytes(entry) + static_cast<size_t>(std::max<int64_t>(SavedBytes(entry), 0));
+  }
   // Bytes of tables (buckets and directories) over all databases, or of one.
   size_t TableBytes() const;
   size_t TableBytes(DbIndex db) const;

@@ -110,7 +110,7 @@ std::optional<ComparedRange> CopyComparer::NextRange() {
     // What stands for a cold key has no value. The rows that are read at a time are limited anyway.
     const bool is_cold = served.tier() != nullptr &&
                          PeekInMemory(served, db_, {entry.key(), hash, partition}).entry != &entry;
-    const size_t own_bytes = is_cold ? 0 : served.usage().EntryBytes(entry);
+    const size_t own_bytes = is_cold ? 0 : served.usage().PlainBytes(entry);
     const bool is_large = IsTooLargeToCompare(entry, own_bytes);
     if (is_large) range.large.push_back(hash);
     bytes += keys.emplace_back(hash, is_large ? 0 : own_bytes).second;

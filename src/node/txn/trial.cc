@@ -206,7 +206,7 @@ bool Trial::IsTooLargeToCopy(const Step& step) {
   const Entry* const entry =
       parts_.scratch->keyspace().Peek(step.db, served_->Ref(step.args[1])).entry;
   return entry != nullptr && entry->type() != ValueType::kString && !entry->ExpiredAt(parts_.now) &&
-         served_->usage().EntryBytes(*entry) > kMemoryPerDumpedByte * kCopiedCollectionBytesMax;
+         served_->usage().PlainBytes(*entry) > kMemoryPerDumpedByte * kCopiedCollectionBytesMax;
 }
 
 std::string Trial::RunCommand(const Step& step) {

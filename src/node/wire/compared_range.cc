@@ -72,7 +72,7 @@ std::optional<RangeDigest> DigestOfRange(const Keyspace& keyspace, PartitionId p
       return;
     }
     sum.digest += EntryDigest(keyspace, range.db, entry);
-    sum.size_bytes += keyspace.usage().EntryBytes(entry);
+    sum.size_bytes += keyspace.usage().PlainBytes(entry);
   };
   Status failure;
   for (uint64_t position = range.first; position < range.end;) {

@@ -11,18 +11,29 @@
 #include "persist/rdb_file.h"
 #include "persist/rdb_loader.h"
 #include "persist/rdb_reader.h"
+#include "store/packing/text_packer.h"
 #include "store/tier/keyspace_tier.h"
 
 namespace torc::cluster {
 namespace {
 
+Buffer CopyToBuffer(std::string_view bytes) {
+  Buffer copy;
+  copy.ReserveLast(bytes.size());
+  copy.Append(bytes);
+  return copy;
+}
+
 // Frees each piece when it has been read.
 class PieceSource final : public RdbSource {
  public:
   explicit PieceSource(PartitionState state)
-      : pieces_(std::move(state.pieces)), has_time_(state.has_time) {}
+      : pieces_(std::move(state.pieces)),
+        packed_pieces_(std::move(state.packed_pieces)),
+        has_time_(state.has_time) {}
 
   StatusOr<size_t> Read(char* to, size_t bytes_max) override {
+    if (pieces_.empty() && !packed_pieces_.empty()) UnpackNext();
     if (pieces_.empty()) return size_t{0};
     has_time_ ? std::this_thread::sleep_for(kRest) : GiveWay();
     Buffer& piece = pieces_.front();
@@ -37,7 +48,16 @@ class PieceSource final : public RdbSource {
   static constexpr size_t kReadBytesMax = size_t{32} << 10;
   static constexpr std::chrono::microseconds kRest{700};
 
+  void UnpackNext() {
+    const auto& [packed, plain_bytes] = packed_pieces_.front();
+    Buffer& piece = pieces_.emplace_back();
+    TextPacker::Unpack(packed.view(), kZstdAlone, piece.ReserveLast(plain_bytes), plain_bytes);
+    piece.Commit(plain_bytes);
+    packed_pieces_.pop_front();
+  }
+
   std::deque<Buffer> pieces_;
+  std::deque<PartitionState::PackedPiece> packed_pieces_;
   bool has_time_;
 };
 
@@ -82,6 +102,14 @@ class SpoolFile {
 
 void PartitionState::Receive(std::string_view piece, Tier* tier) {
   constexpr uint64_t kUnspooledBytesMax = uint64_t{256} << 10;
+  constexpr uint64_t kPlainBytesMax = uint64_t{4} << 20;
+  if (tier == nullptr && size_bytes >= kPlainBytesMax && !piece.empty()) {
+    std::string packed;
+    TextPacker().Append(piece, kZstdAlone, PackingEffort::kQuick, &packed);
+    packed_pieces.push_back({CopyToBuffer(packed), piece.size()});
+    size_bytes += piece.size();
+    return;
+  }
   Add(piece);
   if (tier == nullptr) return;
   const bool is_large =
@@ -97,10 +125,7 @@ void PartitionState::Add(Buffer piece) {
 }
 
 void PartitionState::Add(std::string_view piece) {
-  Buffer copy;
-  copy.ReserveLast(piece.size());
-  copy.Append(piece);
-  Add(std::move(copy));
+  Add(CopyToBuffer(piece));
 }
 
 LoadedPartition::LoadedPartition(const Settings& settings)

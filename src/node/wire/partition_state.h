@@ -29,16 +29,23 @@ class SpoolFile;
 
 // The bytes are kept in pieces, so that nothing large is ever copied or freed at once.
 struct PartitionState {
+  struct PackedPiece {
+    Buffer bytes;
+    size_t plain_bytes = 0;
+  };
+
   void Add(Buffer piece);
   void Add(std::string_view piece);
   // For a receiver. With a disk tier, which may be null, the bytes of a large state wait in a file.
+  // Without one they wait packed, since plain they may be several times maxmemory.
   void Receive(std::string_view piece, Tier* tier);
 
   std::shared_ptr<SpoolFile> spool{};  // has all bytes, if there is one
   std::deque<Buffer> pieces{};
-  uint64_t size_bytes = 0;  // total of all pieces ever added
-  bool has_more = false;    // the saver is paused until the next stretch is requested
-  bool has_time = false;    // load it slowly, to leave the core to others
+  std::deque<PackedPiece> packed_pieces{};  // they follow `pieces`
+  uint64_t size_bytes = 0;                  // total of all pieces ever added
+  bool has_more = false;  // the saver is paused until the next stretch is requested
+  bool has_time = false;  // load it slowly, to leave the core to others
 };
 
 // A snapshot's keys, loaded but in no shard's keyspace yet. Any thread may use it, one at a time.

@@ -28,8 +28,7 @@ void TableSurvey::Count(const Keyspace& keyspace, DbIndex db, const Entry& entry
   PrefixFigures& figures = tree_.Of(db, entry.key());
   figures.keys += weight;
   figures.bytes += bytes;
-  figures.saved_bytes +=
-      weight * static_cast<double>(std::max<int64_t>(keyspace.usage().SavedBytes(entry), 0));
+  figures.saved_bytes += weight * static_cast<double>(keyspace.usage().PlainBytes(entry)) - bytes;
   if (entry.has_expiry()) {
     figures.expiries += weight;
     figures.ttl_ms += weight * static_cast<double>(entry.expiry_ms() - keyspace.now().value());
