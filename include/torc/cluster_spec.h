@@ -21,6 +21,9 @@ enum class Fanout : uint8_t {
   kSumEach,          // integers, which are added
   kMoveMember,       // from the set of the first key to that of the second
   kMoveElement,      // likewise between lists
+  kIntersect,        // of sets: only the members of the smallest are looked up in large ones
+  kSubtract,         // likewise those of the first
+  kStoreRange,       // only the range of the second key is copied
   kPopFirst,         // the first key that exists serves the call
   kReadStreams,
   kSort,  // as usual, with the keys that its patterns name

@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <bit>
+#include <cstring>
 #include <limits>
 
 #include "base/bytes.h"
 #include "base/text.h"
+#include "ds/vector_lanes.h"
 
 namespace torc {
 namespace {
@@ -16,8 +18,45 @@ uint8_t ByteAt(std::string_view bytes, uint64_t index) {
   return index < bytes.size() ? static_cast<uint8_t>(bytes[index]) : 0;
 }
 
-uint64_t CountOnesInBytes(std::string_view bytes) {
+using BitLanes = Lanes<uint64_t, 32>;
+
+[[gnu::always_inline]] inline uint64_t CountOnesInLanes(const BitLanes& lanes) {
+  return static_cast<uint64_t>(std::popcount(lanes[0]) + std::popcount(lanes[1]) +
+                               std::popcount(lanes[2]) + std::popcount(lanes[3]));
+}
+
+// Adds 2^kLevel vectors to `sums`, bit by bit: sums[i] has the digits of weight 2^i. What is carried
+// beyond them is left in `carry`.
+template <size_t kLevel>
+[[gnu::always_inline]] inline void AddLanes(const char* from, BitLanes* sums, BitLanes& carry) {
+  if constexpr (kLevel == 0) {
+    std::memcpy(&carry, from, sizeof(carry));
+  } else {
+    BitLanes first;
+    BitLanes second;
+    AddLanes<kLevel - 1>(from, sums, first);
+    AddLanes<kLevel - 1>(from + (sizeof(BitLanes) << (kLevel - 1)), sums, second);
+    BitLanes& sum = sums[kLevel - 1];
+    carry = (first & second) | ((first ^ second) & sum);
+    sum ^= first ^ second;
+  }
+}
+
+// By carry-save adders, so that only one vector in 32 is counted (Harley and Seal).
+TORC_VECTORISED uint64_t CountOnesInBytes(std::string_view bytes) {
+  constexpr size_t kLevels = 5;
+  constexpr size_t kBlockBytes = sizeof(BitLanes) << kLevels;
   uint64_t count = 0;
+  if (bytes.size() >= kBlockBytes) {
+    BitLanes sums[kLevels] = {};
+    for (; bytes.size() >= kBlockBytes; bytes.remove_prefix(kBlockBytes)) {
+      BitLanes carry;
+      AddLanes<kLevels>(bytes.data(), sums, carry);
+      count += CountOnesInLanes(carry) << kLevels;
+    }
+    for (size_t level = 0; level < kLevels; ++level)
+      count += CountOnesInLanes(sums[level]) << level;
+  }
   while (bytes.size() >= 8) {
     count += static_cast<uint64_t>(std::popcount(LoadLe<uint64_t>(bytes.data())));
     bytes.remove_prefix(8);
@@ -26,6 +65,56 @@ uint64_t CountOnesInBytes(std::string_view bytes) {
     count += static_cast<uint64_t>(std::popcount(static_cast<uint8_t>(c)));
   }
   return count;
+}
+
+// How many bytes at the beginning are `skipped`, in whole blocks.
+TORC_VECTORISED size_t SkipEqualBlocks(std::string_view bytes, uint64_t skipped) {
+  size_t at = 0;
+  for (BitLanes block[4]; at + sizeof(block) <= bytes.size(); at += sizeof(block)) {
+    BitLanes other = {};
+    for (size_t i = 0; i < std::size(block); ++i) {
+      std::memcpy(&block[i], bytes.data() + at + i * sizeof(BitLanes), sizeof(BitLanes));
+      other |= block[i] ^ skipped;
+    }
+    if ((other[0] | other[1] | other[2] | other[3]) != 0) break;
+  }
+  return at;
+}
+
+template <class Word>
+[[gnu::always_inline]] inline void Combine(BitOperation operation, Word& target,
+                                           const Word& source) {
+  switch (operation) {
+    case BitOperation::kAnd:
+      target &= source;
+      return;
+    case BitOperation::kOr:
+      target |= source;
+      return;
+    case BitOperation::kXor:
+      target ^= source;
+      return;
+    case BitOperation::kNot:
+      target = static_cast<Word>(~source);
+      return;
+    case BitOperation::kAndNot:
+      target &= static_cast<Word>(~source);
+      return;
+  }
+}
+
+// Returns how many bytes it has done: all whole vectors.
+TORC_VECTORISED size_t CombineLanes(char* target, BitOperation operation, std::string_view source) {
+  size_t at = 0;
+  for (; at + sizeof(BitLanes) <= source.size(); at += sizeof(BitLanes)) {
+    BitLanes combined;
+    BitLanes other;
+    std::memcpy(&combined, target + at, sizeof(combined));
+    std::memcpy(&other, source.data() + at, sizeof(other));
+    Combine(operation, combined, other);
+    std::memcpy(target + at, &combined, sizeof(combined));
+  }
+  return at;
 }
 
 Wide LowestOf(FieldType type) {
@@ -80,6 +169,11 @@ uint64_t CountOnes(std::string_view bytes, uint64_t first, uint64_t last) {
 
 std::optional<uint64_t> FindBit(std::string_view bytes, bool value, uint64_t first, uint64_t last) {
   const uint64_t skipped_word = value ? 0 : ~uint64_t{0};
+  for (; first <= last && first % 8 != 0; ++first) {
+    if (BitAt(bytes, first) == value) return first;
+  }
+  if (first > last) return std::nullopt;
+  first += 8 * SkipEqualBlocks(bytes.substr(first / 8, (last + 1 - first) / 8), skipped_word);
   while (first <= last) {
     if (first % 8 == 0 && last - first >= 63 &&
         LoadLe<uint64_t>(bytes.data() + first / 8) == skipped_word) {
@@ -94,30 +188,12 @@ std::optional<uint64_t> FindBit(std::string_view bytes, bool value, uint64_t fir
 
 void CombineBits(char* target, size_t target_bytes, BitOperation operation,
                  std::string_view source) {
-  const auto combine = [operation](auto a, auto b) {
-    using Word = decltype(a);
-    switch (operation) {
-      case BitOperation::kAnd:
-        return static_cast<Word>(a & b);
-      case BitOperation::kOr:
-        return static_cast<Word>(a | b);
-      case BitOperation::kXor:
-        return static_cast<Word>(a ^ b);
-      case BitOperation::kNot:
-        return static_cast<Word>(~b);
-      case BitOperation::kAndNot:
-        return static_cast<Word>(a & ~b);
-    }
-    return a;
-  };
-  size_t i = 0;
-  const size_t common = std::min(target_bytes, source.size());
-  for (; i + 8 <= common; i += 8) {
-    StoreLe(target + i, combine(LoadLe<uint64_t>(target + i), LoadLe<uint64_t>(&source[i])));
-  }
-  for (; i < target_bytes; ++i) {
-    target[i] = static_cast<char>(combine(static_cast<uint8_t>(target[i]), ByteAt(source, i)));
-  }
+  size_t at = CombineLanes(target, operation, source.substr(0, target_bytes));
+  for (; at < std::min(target_bytes, source.size()); ++at)
+    Combine(operation, target[at], source[at]);
+  // The source goes on with zeros.
+  if (operation == BitOperation::kAnd || operation == BitOperation::kNot)
+    std::fill(target + at, target + target_bytes, operation == BitOperation::kAnd ? '\0' : '\xff');
 }
 
 std::optional<FieldType> ParseFieldType(std::string_view text) {

@@ -7,6 +7,7 @@
 #include <limits>
 
 #include "base/hash.h"
+#include "ds/vector_lanes.h"
 #include "types/hll/sparse_runs.h"
 
 namespace torc {
@@ -52,18 +53,49 @@ void SetDenseRegister(char* registers, uint32_t index, uint8_t value) {
   for (size_t i = 0; i < count; ++i) byte[i] = static_cast<char>(word >> (8 * i));
 }
 
-// fn(index, value) for all registers: four of them fill three bytes.
-template <typename Fn>
-void EachDense(const char* registers, Fn&& fn) {
-  for (uint32_t index = 0; index < kHllRegisterCount; index += 4, registers += 3) {
-    const uint64_t four = LoadLittle(registers, 3);
-    for (uint32_t i = 0; i < 4; ++i) {
-      fn(index + i, static_cast<uint8_t>((four >> (6 * i)) & kRegisterMask));
-    }
+// Raises each of `registers` to the dense one. Four of those fill three bytes.
+TORC_VECTORISED void MergeDense(const char* dense, HllRegisters* registers) {
+  using Bytes = Lanes<uint8_t, 16>;
+  using Fours = Lanes<uint32_t, 16>;
+  constexpr size_t kDenseBytes = sizeof(Bytes) / 4 * 3;
+  for (size_t at = 0; at < kHllRegisterCount; at += sizeof(Bytes), dense += kDenseBytes) {
+    // The vector begins in the bytes before, of which the header has enough: so none is read beyond the end.
+    Bytes bytes;
+    std::memcpy(&bytes, dense + kDenseBytes - sizeof(bytes), sizeof(bytes));
+    const auto four = std::bit_cast<Fours>(__builtin_shufflevector(
+        bytes, bytes, 4, 5, 6, 6, 7, 8, 9, 9, 10, 11, 12, 12, 13, 14, 15, 15));
+    const auto values = std::bit_cast<Bytes>((four & 0x3f) | (four << 2 & 0x3f00) |
+                                             (four << 4 & 0x3f0000) | (four << 6 & 0x3f000000));
+    std::memcpy(&bytes, &(*registers)[at], sizeof(bytes));
+    bytes = bytes > values ? bytes : values;
+    std::memcpy(&(*registers)[at], &bytes, sizeof(bytes));
   }
 }
 
 using Histogram = std::array<uint32_t, 64>;
+
+// One pass for each value that occurs: some twenty do, and a pass takes 16 registers a step.
+TORC_VECTORISED Histogram CountRegisters(const HllRegisters& registers) {
+  using Bytes = Lanes<int8_t, 16>;
+  constexpr size_t kStepsMax = 64;  // a lane counts them
+  Histogram histogram{};
+  size_t left = kHllRegisterCount;
+  for (size_t value = 0; left > 0; ++value) {
+    for (size_t first = 0; first < kHllRegisterCount; first += kStepsMax * sizeof(Bytes)) {
+      Bytes counts = {};
+#pragma GCC unroll 8
+      for (size_t step = 0; step < kStepsMax; ++step) {
+        Bytes some;
+        std::memcpy(&some, &registers[first + step * sizeof(Bytes)], sizeof(some));
+        counts -= some == static_cast<int8_t>(value);
+      }
+      for (size_t lane = 0; lane < sizeof(Bytes); ++lane)
+        histogram[value] += static_cast<uint8_t>(counts[lane]);
+    }
+    left -= histogram[value];
+  }
+  return histogram;
+}
 
 // Ertl's sigma and tau: the corrections for registers that are still 0 and for those at the limit.
 double Sigma(double x) {
@@ -115,8 +147,9 @@ std::optional<Histogram> HistogramOf(std::string_view bytes) {
     if (!whole) return std::nullopt;
     return histogram;
   }
-  EachDense(body.data(), [&](uint32_t /*index*/, uint8_t value) { ++histogram[value]; });
-  return histogram;
+  HllRegisters registers{};
+  MergeDense(body.data(), &registers);
+  return CountRegisters(registers);
 }
 
 }  // namespace
@@ -200,9 +233,7 @@ bool MakeDense(std::string* bytes) {
 bool MergeRegisters(std::string_view bytes, HllRegisters* registers) {
   const std::string_view body = bytes.substr(kHllHeaderBytes);
   if (HllEncodingOf(bytes) == HllEncoding::kDense) {
-    EachDense(body.data(), [&](uint32_t index, uint8_t value) {
-      (*registers)[index] = std::max((*registers)[index], value);
-    });
+    MergeDense(body.data(), registers);
     return true;
   }
   uint32_t index = 0;
@@ -235,18 +266,7 @@ std::optional<uint64_t> EstimateCardinality(std::string_view bytes) {
 }
 
 uint64_t EstimateCardinality(const HllRegisters& registers) {
-  Histogram histogram{};
-  // Of few elements most registers are 0, eight at a time.
-  for (size_t at = 0; at < registers.size(); at += sizeof(uint64_t)) {
-    uint64_t eight;
-    std::memcpy(&eight, &registers[at], sizeof(eight));
-    if (eight == 0) {
-      histogram[0] += sizeof(eight);
-      continue;
-    }
-    for (size_t i = 0; i < sizeof(eight); ++i) ++histogram[registers[at + i]];
-  }
-  return Estimate(histogram);
+  return Estimate(CountRegisters(registers));
 }
 
 }  // namespace torc

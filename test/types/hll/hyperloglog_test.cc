@@ -136,15 +136,15 @@ TEST_CASE("a short value that did not come by PFADD is raw once PFADD or PFDEBUG
 TEST_CASE("a small one is merged without a look at the registers that it leaves empty") {
   std::string small = NewHyperLogLog();
   REQUIRE(Observe(&small, ObserveElement("x"), kSparseBytesMax) == HllResult::kChanged);
-  std::string dense = small;
-  REQUIRE(MakeDense(&dense));
+  std::string full = NewHyperLogLog().substr(0, kHllHeaderBytes);
+  for (uint32_t i = 0; i < kHllRegisterCount; i += 4) AppendRun({.value = 1, .length = 4}, &full);
   HllRegisters registers{};
   const auto merge = [&registers](const std::string& bytes) {
     return CpuSeconds([&] {
       for (int i = 0; i < 1'000; ++i) REQUIRE(MergeRegisters(bytes, &registers));
     });
   };
-  CHECK(10 * merge(small) < merge(dense));
+  CHECK(10 * merge(small) < merge(full));
 }
 
 }  // namespace

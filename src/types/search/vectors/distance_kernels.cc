@@ -8,6 +8,8 @@
 #include <cstring>
 #include <type_traits>
 
+#include "ds/vector_lanes.h"
+
 #if defined(__x86_64__)
 #include <immintrin.h>
 #define TORC_AVX2_TARGET __attribute__((target("avx2,fma,f16c")))
@@ -20,13 +22,6 @@ namespace torc {
 namespace {
 
 enum class KernelSum : uint8_t { kSquaredDifferences, kProducts };
-
-template <class Scalar, size_t kBytes>
-struct LanesOf {
-  typedef Scalar Type __attribute__((vector_size(kBytes)));  // g++ ignores this on an alias
-};
-template <class Scalar, size_t kBytes>
-using Lanes = typename LanesOf<Scalar, kBytes>::Type;
 
 template <class Scalar, size_t kBytes>
 [[gnu::always_inline]] inline Scalar SumOfLanes(const Lanes<Scalar, kBytes>& lanes) {
