@@ -244,7 +244,9 @@ void CommandRegistry::Add(CommandSpec spec, Handler handler, FlagsOfCall flags_o
   command.full_name = std::string(spec.parent) + "|" + std::string(spec.name);
   command.container = container;
   command.spec.traits |= container->spec.traits;
-  if (command.Is(Fanout::kUsual)) command.spec.fanout = container->spec.fanout;
+  // A help text is the same on every node. Redis refuses CLUSTER HELP outside a cluster.
+  const bool inherits = spec.name != "help" || container->Is(Fanout::kForClusterClients);
+  if (inherits && command.Is(Fanout::kUsual)) command.spec.fanout = container->spec.fanout;
   container->subcommands.push_back(&command);
 }
 
