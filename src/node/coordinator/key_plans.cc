@@ -1,9 +1,9 @@
 // Plans for commands with keys. A call within one partition is sent there as it is. MGET, MSET, DEL
-// and their kin are split by key. Any other runs on the coordinator, over copies of its values.
+// and their kin are split by key. Any other runs on the coordinator, over copies of its values
+// (copied_keys.h).
 
 #include <algorithm>
 #include <array>
-#include <set>
 
 #include "base/text.h"
 #include "node/coordinator/plan.h"
@@ -13,26 +13,6 @@ namespace torc::cluster {
 namespace {
 
 constexpr std::string_view kOkReply = "+OK\r\n";
-
-// True if the call is within one partition, and so has been dealt with.
-bool SendsWhole(Stage& stage) {
-  if (stage.number() > 0 || ReadsByPattern(*stage.call().command, stage.argv())) return false;
-  const std::vector<CallKey> keys =
-      KeysOfCall(*stage.call().command, stage.call().db, stage.argv());
-  if (keys.empty()) {
-    stage.Reply(stage.ReplyWithoutKeys());
-    return true;
-  }
-  const PartitionId first = stage.PartitionOf(keys[0].text);
-  const auto is_there = [&](const CallKey& key) { return stage.PartitionOf(key.text) == first; };
-  if (!std::ranges::all_of(keys, is_there)) return false;
-  const bool has_both_kinds =
-      stage.has_available_keys() && !stage.state().available.AreAllAvailable(
-                                        stage.call().db, *stage.call().command, stage.argv());
-  if (has_both_kinds) return false;
-  stage.EndWithCommand(stage.call().args);
-  return true;
-}
 
 void JoinElements(Stage& stage) {
   constexpr size_t kArrayHeadBytes = std::string_view("*1\r\n").size();
@@ -130,127 +110,6 @@ void PlanSetMany(Stage& stage) {
                      Stage::Holds::kUnlessError);
 }
 
-// --- Over copies
-
-struct CopiedKeys final : PlanState {
-  struct Key {
-    DbIndex db;
-    std::string name;
-    std::string dump{};       // DUMP's reply; empty while it is being fetched
-    int64_t deadline_ms = 0;  // 0: none
-  };
-  std::vector<Key> keys;
-};
-
-void Fetch(Stage& stage, std::set<Scratch::Key>* known, DbIndex db, std::string_view key) {
-  const bool is_database = db.value() < DatabasesOfNode(stage.state().parts.options->command);
-  if (!is_database || !known->emplace(db, key).second) return;
-  stage.StateAs<CopiedKeys>().keys.push_back({db, std::string(key)});
-  stage.Ask(db, {"DUMP", std::string(key)}).op = Step::Op::kCopy;
-  stage.Ask(db, {"PEXPIRETIME", std::string(key)});
-}
-
-bool HasFetchedTooMuch(Stage& stage) {
-  size_t bytes = 0;
-  for (size_t i = 0; i < stage.answers().size(); i += 2) {
-    const std::string& dump = stage.answers()[i];
-    const bool is_string = IsNull(dump) || TextOf(dump).starts_with('\0');
-    if (!is_string) bytes += dump.size();
-  }
-  return bytes > kCopiedCollectionBytesMax;
-}
-
-// Puts what has been fetched into the scratch shard.
-Scratch& Restore(Stage& stage) {
-  std::vector<CopiedKeys::Key>& keys = stage.StateAs<CopiedKeys>().keys;
-  std::vector<std::string>& answers = stage.answers();
-  const std::span<CopiedKeys::Key> fetched = std::span(keys).last(answers.size() / 2);
-  for (size_t i = 0; i < fetched.size(); ++i) {
-    fetched[i].dump = std::move(answers[2 * i]);
-    fetched[i].deadline_ms = std::max<int64_t>(IntegerOf(answers[2 * i + 1]), 0);
-  }
-  answers.clear();
-  Scratch& scratch = stage.BeginScratch();
-  for (const CopiedKeys::Key& key : keys) {
-    scratch.Admit(key.db, key.name);
-    if (IsNull(key.dump)) continue;
-    const std::string deadline = std::to_string(key.deadline_ms);
-    const std::string_view restore[] = {"RESTORE", key.name, deadline, TextOf(key.dump), "ABSTTL"};
-    scratch.Replay(key.db, restore);
-  }
-  return scratch;
-}
-
-// False if the elements name no key; else the stage has asked, or replied.
-bool FetchByPatterns(Stage& stage, Scratch& scratch) {
-  const Call& call = stage.call();
-  const Words unsorted = {"SORT_RO", call.args[1], "BY", "nosort"};
-  const Command& sort = *stage.state().parts.commands->FindOwn("sort_ro");
-  const std::string elements = scratch.Run(sort, {.db = call.db, .args = unsorted}).reply;
-  std::vector<std::string> keys;
-  for (const std::string_view pattern : SortPatterns(stage.argv())) {
-    const size_t star = pattern.find('*');
-    std::string_view rest = pattern.substr(star + 1);
-    const size_t arrow = rest.find("->");
-    if (arrow != std::string_view::npos && arrow + 2 < rest.size()) rest = rest.substr(0, arrow);
-    for (const std::string_view element : ElementsOf(elements)) {
-      keys.emplace_back(pattern.substr(0, star)).append(TextOf(element)).append(rest);
-      if (stage.state().services().cluster->IsAvailable(call.db, keys.back())) {
-        stage.Reply(EncodedError(errors::kSortOfAvailable));
-        return true;
-      }
-    }
-  }
-  std::set<Scratch::Key> known = scratch.keys();
-  for (const std::string& key : keys) Fetch(stage, &known, call.db, key);
-  return known.size() > scratch.keys().size();
-}
-
-// Each key that the effects have changed is replaced by what it is in the scratch shard.
-bool WriteBack(Stage& stage, Scratch& scratch, Scratch::Result* result) {
-  const CommandRegistry& commands = *stage.state().parts.commands;
-  std::vector<Scratch::Key> changed;
-  std::map<Scratch::Key, std::vector<KeptEvent>> events;
-  for (size_t i = 0; i < result->effects.size(); ++i) {
-    KeptEffect& effect = result->effects[i];
-    if (result->causes[i] != Cause::kCommand) continue;
-    for (const CallKey& key : KeysOfEffect(commands, effect)) {
-      const bool is_written = key.mode == LockMode::kExclusive;
-      if (is_written && events.try_emplace({key.db, std::string(key.text)}).second) {
-        changed.emplace_back(key.db, key.text);
-      }
-    }
-  }
-  // A key that it was to write, and leaves missing, loses its grace as by any deletion.
-  for (const CallKey& key : KeysOfCall(stage.command(), stage.call().db, stage.argv())) {
-    const bool is_left_missing = key.mode == LockMode::kExclusive && !IsError(result->reply) &&
-                                 scratch.keys().contains({key.db, std::string(key.text)}) &&
-                                 !scratch.keyspace().Peek(key.db, scratch.keyspace().Ref(key.text));
-    if (is_left_missing && events.try_emplace({key.db, std::string(key.text)}).second)
-      changed.emplace_back(key.db, key.text);
-  }
-  for (size_t i = 0; i < result->effects.size(); ++i) {
-    for (KeptEvent& event : result->effects[i].events) {
-      const auto found = events.find({event.db, event.key});
-      const bool is_own = result->causes[i] == Cause::kCommand && found != events.end();
-      if (is_own) found->second.push_back(std::move(event));
-    }
-  }
-  for (const Scratch::Key& key : changed) {
-    const auto& [db, name] = key;
-    const std::string dump =
-        scratch.Run(*commands.FindOwn("dump"), {.db = db, .args = {"DUMP", name}}).reply;
-    Words args = {"DEL", name};
-    if (!IsNull(dump)) {
-      const Entry& entry = *scratch.keyspace().Peek(db, scratch.keyspace().Ref(name)).entry;
-      const std::string deadline = std::to_string(entry.has_expiry() ? entry.expiry_ms() : 0);
-      args = {"RESTORE", name, deadline, std::string(TextOf(dump)), "REPLACE", "ABSTTL"};
-    }
-    stage.Ask(db, std::move(args)).events = std::move(events[key]);
-  }
-  return !changed.empty();
-}
-
 void PlanMove(Stage& stage) {
   const Words& args = stage.call().args;
   if (SendsWhole(stage)) return;
@@ -270,24 +129,23 @@ void PlanMove(Stage& stage) {
 
 }  // namespace
 
-void PlanOverCopies(Stage& stage) {
-  Call& call = stage.call();
-  if (SendsWhole(stage)) return;
-  if (stage.number() == 0) {
-    std::set<Scratch::Key> known;
-    for (const CallKey& key : KeysOfCall(*call.command, call.db, stage.argv())) {
-      Fetch(stage, &known, key.db, key.text);
-    }
-    return;
+bool SendsWhole(Stage& stage) {
+  if (stage.number() > 0 || ReadsByPattern(*stage.call().command, stage.argv())) return false;
+  const std::vector<CallKey> keys =
+      KeysOfCall(*stage.call().command, stage.call().db, stage.argv());
+  if (keys.empty()) {
+    stage.Reply(stage.ReplyWithoutKeys());
+    return true;
   }
-  if (stage.PassesOnError()) return;
-  if (HasFetchedTooMuch(stage)) return stage.Reply(std::string(kCopiesTooLarge));
-  Scratch& scratch = Restore(stage);
-  const bool has_patterns = stage.number() == 1 && ReadsByPattern(*call.command, stage.argv());
-  if (has_patterns && FetchByPatterns(stage, scratch)) return;
-  Scratch::Result result = stage.RunInScratch();
-  if (!WriteBack(stage, scratch, &result)) return stage.Reply(std::move(result.reply));
-  stage.EndWithReply(std::move(result.reply), Stage::Holds::kUnlessError);
+  const PartitionId first = stage.PartitionOf(keys[0].text);
+  const auto is_there = [&](const CallKey& key) { return stage.PartitionOf(key.text) == first; };
+  if (!std::ranges::all_of(keys, is_there)) return false;
+  const bool has_both_kinds =
+      stage.has_available_keys() && !stage.state().available.AreAllAvailable(
+                                        stage.call().db, *stage.call().command, stage.argv());
+  if (has_both_kinds) return false;
+  stage.EndWithCommand(stage.call().args);
+  return true;
 }
 
 Plan KeyPlanOf(const Command& command) {
@@ -303,6 +161,11 @@ Plan KeyPlanOf(const Command& command) {
       return PlanMove;
     case Fanout::kMoveElement:
       return PlanListMove;
+    case Fanout::kIntersect:
+    case Fanout::kSubtract:
+      return PlanSetFilter;
+    case Fanout::kStoreRange:
+      return PlanRangeStore;
     case Fanout::kPopFirst:
       return PlanPop;
     case Fanout::kReadStreams:

@@ -174,12 +174,17 @@ class Stage {
 // --- The plans
 // key_plans.cc: for any command with keys.
 Plan KeyPlanOf(const Command& command);
-void PlanOverCopies(Stage& stage);
+// True if the call is within one partition, and so has been dealt with.
+bool SendsWhole(Stage& stage);
 void PlanWatch(Stage& stage);
 // Of a call that is no command: its args are the keys, behind each a database.
 void PlanCheckWatches(Stage& stage);
 // Likewise: keys, behind each "1" if the client takes what it finds.
 void PlanAwait(Stage& stage);
+// copied_keys.cc and narrow_plans.cc
+void PlanOverCopies(Stage& stage);
+void PlanSetFilter(Stage& stage);
+void PlanRangeStore(Stage& stage);
 // pop_plans.cc
 void PlanPop(Stage& stage);
 // In place of a blocking command that takes what it finds: its reply if all its keys are missing. Else

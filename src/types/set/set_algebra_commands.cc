@@ -179,15 +179,16 @@ void Sinter(CommandContext& context, ArgCursor args) {
   ReplyCombined(context, Operation::kIntersect, args.Rest());
 }
 constexpr CommandSpec kSinter =
-    CombineSpec("sinter", kIntersectCost, "Returns the members that all sets have.");
+    With(Fanout::kIntersect,
+         CombineSpec("sinter", kIntersectCost, "Returns the members that all sets have."));
 
 void Sinterstore(CommandContext& context, ArgCursor args) {
   StoreCombined(context, args, Operation::kIntersect, "sinterstore");
 }
-constexpr CommandSpec kSinterstore =
-    With(AvailableSpec{.change = ItemChange::kReplace},
-         StoreSpec("sinterstore", kKeyReadWrite | kKeyUpdate, kIntersectCost,
-                   "Stores the members that all sets have."));
+constexpr CommandSpec kSinterstore = With(
+    Fanout::kIntersect, With(AvailableSpec{.change = ItemChange::kReplace},
+                             StoreSpec("sinterstore", kKeyReadWrite | kKeyUpdate, kIntersectCost,
+                                       "Stores the members that all sets have.")));
 
 void Sunion(CommandContext& context, ArgCursor args) {
   ReplyCombined(context, Operation::kUnite, args.Rest());
@@ -206,16 +207,17 @@ constexpr CommandSpec kSunionstore =
 void Sdiff(CommandContext& context, ArgCursor args) {
   ReplyCombined(context, Operation::kSubtract, args.Rest());
 }
-constexpr CommandSpec kSdiff =
-    CombineSpec("sdiff", kUniteCost, "Returns the members of the first set that no other has.");
+constexpr CommandSpec kSdiff = With(
+    Fanout::kSubtract,
+    CombineSpec("sdiff", kUniteCost, "Returns the members of the first set that no other has."));
 
 void Sdiffstore(CommandContext& context, ArgCursor args) {
   StoreCombined(context, args, Operation::kSubtract, "sdiffstore");
 }
-constexpr CommandSpec kSdiffstore =
-    With(AvailableSpec{.change = ItemChange::kReplace},
-         StoreSpec("sdiffstore", kKeyOverwrite | kKeyUpdate, kUniteCost,
-                   "Stores the members of the first set that no other has."));
+constexpr CommandSpec kSdiffstore = With(
+    Fanout::kSubtract, With(AvailableSpec{.change = ItemChange::kReplace},
+                            StoreSpec("sdiffstore", kKeyOverwrite | kKeyUpdate, kUniteCost,
+                                      "Stores the members of the first set that no other has.")));
 
 // The keys behind a count of them, or nothing and a latched error.
 Argv TakeCountedKeys(ArgCursor& args) {
@@ -274,8 +276,9 @@ constexpr CommandSpec CountSpec(std::string_view name, std::string_view since,
 void Sintercard(CommandContext& context, ArgCursor args) {
   CountCombined(context, args, Operation::kIntersect);
 }
-constexpr CommandSpec kSintercard =
-    CountSpec("sintercard", "7.0.0", kIntersectCost, "Counts the members that all sets have.");
+constexpr CommandSpec kSintercard = With(
+    Fanout::kIntersect,
+    CountSpec("sintercard", "7.0.0", kIntersectCost, "Counts the members that all sets have."));
 
 void Sunioncard(CommandContext& context, ArgCursor args) {
   CountCombined(context, args, Operation::kUnite);
@@ -290,8 +293,9 @@ constexpr CommandSpec kSunioncard = [] {
 void Sdiffcard(CommandContext& context, ArgCursor args) {
   CountCombined(context, args, Operation::kSubtract);
 }
-constexpr CommandSpec kSdiffcard = CountSpec(
-    "sdiffcard", "8.10.0", kUniteCost, "Counts the members of the first set that no other has.");
+constexpr CommandSpec kSdiffcard =
+    With(Fanout::kSubtract, CountSpec("sdiffcard", "8.10.0", kUniteCost,
+                                      "Counts the members of the first set that no other has."));
 
 }  // namespace
 

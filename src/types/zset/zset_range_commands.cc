@@ -271,6 +271,7 @@ constexpr CommandSpec kZrangestore = {
     .syntax = "dst src min max [BYSCORE | BYLEX] [REV] [LIMIT offset count]",
     .complexity = "O(log N + M log M) with M the members stored",
     .summary = "Stores members of a sorted set in a range of ranks, scores or texts.",
+    .fanout = Fanout::kStoreRange,
     .available = {.change = ItemChange::kReplace}};
 
 }  // namespace
