@@ -21,6 +21,12 @@ def used_mb(node):
     return int(node.figures("INFO", "memory")["used_memory"]) / MB
 
 
+def counted_mb(node):
+    """What maxmemory limits: without the buffers of links, which grow on a busy machine."""
+    figures = node.figures("INFO", "memory")
+    return (int(figures["used_memory"]) - int(figures["mem_not_counted_for_evict"])) / MB
+
+
 class Filled(ClusterTest):
     lines = ("cluster-partitions 16", "cluster-log-memory 1mb")
     threads = (1, 2, 1)
@@ -205,7 +211,7 @@ class Memory(Filled):
         for i in range(1200):
             client.call("SET", f"large:{i}", VALUE)
             if i % 8 == 0:  # at a pace that leaves the others time to hear of it
-                self.until(lambda: used_mb(small) < limit_mb - 0.3)
+                self.until(lambda: counted_mb(small) < limit_mb - 0.3)
         counts = [node.call("DBSIZE") for node in self.cluster.nodes]
         self.assertGreater(min(counts), max(counts) / 2)
         self.assertGreater(sum(counts), 150)

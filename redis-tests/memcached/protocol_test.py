@@ -112,7 +112,7 @@ class Protocol(PortCase):
 
     def test_full_memory_refuses_or_evicts(self):
         link, wire = self.serve("--maxmemory", "12mb")
-        writes = b"".join(store(b"%d" % i, b"v" * 100_000, flags=1) for i in range(200))
+        writes = b"".join(store(b"%d" % i, random.Random(i).randbytes(100_000), flags=1) for i in range(200))
         self.assertIn(b"SERVER_ERROR out of memory storing object\r\n", wire.ask(writes))
         self.assertEqual(wire.ask(b"touch 0 100\r\nmg 0 f\r\ndelete 0\r\n"), b"TOUCHED\r\nHD f1\r\nDELETED\r\n")
         link.ask("CONFIG", "SET", "maxmemory-policy", "allkeys-lru")

@@ -79,7 +79,7 @@ class Pools(PoolCase):
         for start in range(0, fill_count, 50):
             batch = pages[start:start + 50]
             link.call("MGET", *pages[max(start - 300, 0):start + 1])
-            link.send(*(command for page in batch for command in (("ZADD", "tag", 0, page), ("SET", page, "v" * 12_000))))
+            link.send(*(command for page in batch for command in (("ZADD", "tag", 0, page), ("SET", page, os.urandom(12_000)))))
             self.assertEqual([link.read() for _ in range(2 * len(batch))], [0, "OK"] * len(batch))
         self.assertLess(link.call("DBSIZE"), fill_count)
 
@@ -105,7 +105,7 @@ class Pools(PoolCase):
         link = self.link(self.single("maxmemory 16mb", "pool cache db 1 policy allkeys-lru min 4mb").port)
         with self.assertRaisesRegex(ReplyError, "^OOM"):
             for number in range(20_000):
-                link.call("SET", f"job:{number}", "v" * 1000)
+                link.call("SET", f"job:{number}", os.urandom(1000))
         link.call("SELECT", 1)
         write(link, "page:", range(20_000))
         self.assertGreater(pools_of(link)["cache"]["used_memory"], 3 * MB)
@@ -117,12 +117,12 @@ class Pools(PoolCase):
         link = self.link(ports[0])
         with self.assertRaisesRegex(ReplyError, "^OOM"):
             for number in range(4000):
-                link.call("SET", f"job:{number}", "v" * 10_000)
+                link.call("SET", f"job:{number}", os.urandom(10_000))
         for node in self.cluster.nodes:
             node.call("CONFIG", "SET", "maxmemory", "24mb")
         link.call("SELECT", 1)
         for page in range(3000):
-            self.assertEqual(link.call("SET", f"page:{page}", "v" * 10_000), "OK")
+            self.assertEqual(link.call("SET", f"page:{page}", os.urandom(10_000)), "OK")
         self.assertGreater(link.call("DBSIZE"), 0)
         self.assertLess(link.call("DBSIZE") * 10_000, 0.1 * 32 * MB)
         link.call("SELECT", 0)

@@ -26,7 +26,7 @@ def write(link, prefix, numbers, size=1000, *options):
     numbers = list(numbers)
     for start in range(0, len(numbers), 100):
         batch = numbers[start:start + 100]
-        link.send(*(("SET", f"{prefix}{number}", "v" * size, *options) for number in batch))
+        link.send(*(("SET", f"{prefix}{number}", os.urandom(size), *options) for number in batch))
         for _ in batch:
             link.read()
 

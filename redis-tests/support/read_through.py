@@ -1,4 +1,4 @@
-"""An application that reads keys through a cache: GET, and SET after a miss, in pipelines."""
+"""An application that reads keys through a cache: GET, and SET after a miss, in pipelines. Its values do not compress."""
 import bisect
 import itertools
 import os
@@ -8,7 +8,6 @@ from collections.abc import Callable, Iterable, Iterator
 from dataclasses import dataclass
 
 VALUE_BYTES_MAX = 1_000_000
-VALUES = os.urandom(VALUE_BYTES_MAX)
 BATCH = 100
 # A key, the bytes of its value, and its TTL in seconds; 0: none.
 Request = tuple[bytes, int, int]
@@ -71,7 +70,7 @@ class Application:
 
     def fill(self, requests: list[Request]) -> None:
         self.socket.sendall(b"".join(
-            b"*%d\r\n$3\r\nSET\r\n$%d\r\n%s\r\n$%d\r\n%s\r\n" % (5 if ttl else 3, len(key), key, size, VALUES[:size]) +
+            b"*%d\r\n$3\r\nSET\r\n$%d\r\n%s\r\n$%d\r\n%s\r\n" % (5 if ttl else 3, len(key), key, size, os.urandom(size)) +
             (b"$2\r\nEX\r\n$%d\r\n%d\r\n" % (len(str(ttl)), ttl) if ttl else b"") for key, size, ttl in requests))
         for _ in requests:
             if (reply := self.line()) != b"+OK\r\n" and not reply.startswith(b"-OOM"):
@@ -89,7 +88,7 @@ class MemcachedApplication(Application):
         return [request for request in requests if request[0] not in found]
 
     def fill(self, requests: list[Request]) -> None:
-        self.socket.sendall(b"".join(b"set %s 0 %d %d\r\n%s\r\n" % (key, ttl, size, VALUES[:size])
+        self.socket.sendall(b"".join(b"set %s 0 %d %d\r\n%s\r\n" % (key, ttl, size, os.urandom(size))
                                      for key, size, ttl in requests))
         for _ in requests:
             self.replies.readline()

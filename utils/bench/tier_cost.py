@@ -71,7 +71,8 @@ class Run:
         self.count = (options.memory << 20) * options.times // (KEY_BYTES + value_bytes)
         self.port = free_port()
         self.torc = [os.path.abspath(options.server), "--port", str(self.port), "--dir", folder, "--save", "", "--threads", "1",
-                     "--maxmemory", f"{options.memory}mb", "--maxdisk", "1000gb", "--maxmemory-policy", options.policy]
+                     "--maxmemory", f"{options.memory}mb", "--maxdisk", "1000gb", "--maxmemory-policy", options.policy,
+                     "--value-compression", "no"]
 
     def size(self) -> Figures:
         rng = random.Random(3)
