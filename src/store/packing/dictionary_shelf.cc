@@ -57,6 +57,7 @@ struct DictionaryShelf::Family {
   State state = State::kSampling;
   // Whether `current` is worth packing with. If not, it is a draft, retired, or none.
   bool is_served = false;
+  bool has_had_dictionary = false;
   Dated current;
   std::deque<Dated> former;
   size_t dictionary_bytes = 0;  // what the last training was asked for
@@ -94,12 +95,14 @@ DictionaryShelf::Advice DictionaryShelf::Advise(const Offer& offer) {
   }
   if (family.state == Family::State::kSampling) {
     family.samples.Add(offer.key, family.prefix.size(), offer.text);
+    family.has_had_dictionary |= !offer.is_new;  // before its database was swapped, say
     family.sampled_by = offer.walk;
     family.sampled_among_bytes = family.Bytes(offer.keyspace_bytes);
     const size_t sampled_bytes = family.samples.size_bytes();
     if (offer.is_urgent && !family.is_served && !family.current.dictionary &&
         sampled_bytes >= kDraftedBytesMin) {
       family.current = {family.samples.Draft(), now_};
+      family.has_had_dictionary = true;
       Retire(&family.current.dictionary);
     }
     if (sampled_bytes >= kSampledPerDictionaryByte * DictionaryBytesFor(family.sampled_among_bytes))
@@ -149,7 +152,10 @@ DictionaryShelf::Training DictionaryShelf::BeginTraining(const std::shared_ptr<F
   family->sampled_by = nullptr;
   const size_t bytes = std::min(DictionaryBytesFor(family->sampled_among_bytes),
                                 samples->size_bytes() / kSampledPerDictionaryByte * 2);
-  const bool has_room = limit_bytes() == 0 || Dictionary::ReadTotals().bytes < limit_bytes() / 32;
+  // A retired dictionary always gets a successor: its values would grow by more than that takes.
+  const bool succeeds = !family->is_served && family->has_had_dictionary;
+  const bool has_room =
+      succeeds || limit_bytes() == 0 || Dictionary::ReadTotals().bytes < limit_bytes() / 32;
   if (samples->size_bytes() < kTrainedBytesMin || !has_room) {
     Shelve(family.get(), {}, 0);
     return {};
@@ -183,6 +189,7 @@ void DictionaryShelf::Shelve(Family* family, DictionaryRef trained, size_t dicti
   }
   if (!family->is_served) retirement_count_.fetch_add(1, std::memory_order_release);
   if (trained) trained_count_.fetch_add(1, std::memory_order_release);
+  family->has_had_dictionary = trained || !family->former.empty();
   family->current = {std::move(trained), now_};
   family->is_served = true;
   family->state = Family::State::kSettled;
@@ -220,12 +227,12 @@ void DictionaryShelf::Tick(const Circumstances& circumstances) {
   now_ = now;
   for (const auto& [scope, families] : families_) {
     for (const std::shared_ptr<Family>& family : families) {
-      std::erase_if(family->former, [&](Family::Dated& former) {
-        if (now >= former.made_at + kRenewalMs) Retire(&former.dictionary);
-        return former.dictionary->is_retired() || !former.dictionary->is_shared();
-      });
-      if (now < family->current.made_at + kRenewalMs || family->state == Family::State::kTraining)
-        continue;
+      std::erase_if(family->former,
+                    [](const Family::Dated& former) { return !former.dictionary->is_shared(); });
+      // All are renewed at once, so that the new one is trained on the old values too.
+      const Family::Dated& oldest = family->former.empty() ? family->current : family->former[0];
+      if (now < oldest.made_at + kRenewalMs || family->state == Family::State::kTraining) continue;
+      for (Family::Dated& former : std::exchange(family->former, {})) Retire(&former.dictionary);
       Retire(&family->current.dictionary);
       family->current = {.dictionary = {}, .made_at = now};
       family->samples = {};

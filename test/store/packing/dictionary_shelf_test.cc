@@ -18,7 +18,7 @@ class ShelfUser {
  public:
   ShelfUser() { PassMs(1); }
 
-  void PassMs(int64_t ms) { shelf.Tick({.now = now_ = now_ + ms}); }
+  void PassMs(int64_t ms) { shelf.Tick({.now = now_ = now_ + ms, .limit_bytes = limit_bytes}); }
   DictionaryShelf::Advice Offer(const std::string& key, const std::string& text) {
     DictionaryShelf::Advice advice = shelf.Advise({.scope = scope,
                                                    .key = key,
@@ -45,6 +45,7 @@ class ShelfUser {
   DictionaryShelf shelf;
   DictionaryShelf::Scope scope{};
   size_t keyspace_bytes = size_t{4} << 20;
+  size_t limit_bytes = 0;
   bool is_urgent = false;
   std::string packed;
 
@@ -138,6 +139,29 @@ TEST_CASE("a family whose values drift gets a new dictionary, and its old values
   CHECK(fresh.id() != old.id());
   CHECK(user.packed.size() < SampleRow(2, 0).size() / 5);
   CHECK(!old->is_retired());
+}
+
+TEST_CASE("values of before a drift are not packed anew with the dictionary of after it") {
+  ShelfUser user;
+  const DictionaryRef old = user.OfferRows(1, 3200);
+  user.PassMs(1000);
+  const DictionaryRef fresh = user.OfferRows(2, 4500);
+  user.PassMs(DictionaryShelf::kRenewalMs - 1000);
+  CHECK(old->is_retired());
+  CHECK(fresh->is_retired());
+  CHECK(user.Offer("row:0", SampleRow(1, 0)).kind == Kind::kWait);
+}
+
+TEST_CASE("a retired dictionary gets a successor although dictionaries have used up their share") {
+  ShelfUser user;
+  const DictionaryRef old = user.OfferRows(1, 400);
+  user.limit_bytes = 32 * Dictionary::ReadTotals().bytes;
+  user.PassMs(DictionaryShelf::kRenewalMs);
+  const DictionaryRef fresh = user.OfferRows(1, 400);
+  CHECK(fresh);
+  CHECK(fresh.id() != old.id());
+  user.scope.db = DbIndex(1);
+  CHECK(!user.OfferRows(1, 400));
 }
 
 TEST_CASE("large parts of a family get dictionaries of their own") {
