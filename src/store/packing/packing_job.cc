@@ -15,7 +15,7 @@ PackingJob::PackingJob(Keyspace* keyspace, PackingPlace place, Entry* entry)
   plain_ = PlainEntry(ops, held_ == nullptr ? *entry : *held_);
   value_ = ops.flatten(*plain_, &scratch_);
   if (value_ && value_->text.size() < kPackedTextBytesMin) value_.reset();
-  TORC_CHECK(!value_ || held_ != nullptr || value_->text.size() <= kStepBytes,
+  TORC_CHECK(!value_ || held_ != nullptr || value_->text.size() <= kFlatBytesMax,
              "only a string takes several steps");
 }
 
@@ -30,18 +30,16 @@ void PackingJob::LeavePlain() {
   has_left_plain_ = true;
 }
 
-void PackingJob::Begin(DictionaryShelf::Advice advice, PackingEffort effort) {
+void PackingJob::Begin(DictionaryShelf::Advice advice, PackingEffort effort, TextPacker& packer) {
   advice_ = std::move(advice);
   effort_ = effort;
   stored_ = value_->head;
+  packer.Begin(value_->text, advice_.dictionary.id(), effort);
 }
 
 bool PackingJob::Step(TextPacker& packer) {
   if (held_ != nullptr && (entry_ = EntryIfUnchanged()) == nullptr) return true;
-  const std::string_view piece = value_->text.substr(done_bytes_, kStepBytes);
-  packer.Append(piece, advice_.dictionary.id(), effort_, &stored_);
-  done_bytes_ += piece.size();
-  if (done_bytes_ < value_->text.size()) return false;
+  if (!packer.AppendPart(held_ == nullptr ? kFlatBytesMax : kStepBytes, &stored_)) return false;
   Finish();
   return true;
 }

@@ -24,8 +24,10 @@ struct PackingPlace {
 
 class PackingJob {
  public:
-  // What one step packs: 0.1 to 0.8 ms with PackingEffort::kQuick.
-  static constexpr size_t kStepBytes = size_t{64} << 10;
+  // What one step packs of a string: up to 0.5 ms with PackingEffort::kThorough.
+  static constexpr size_t kStepBytes = size_t{16} << 10;
+  // A value of another type is packed in one step.
+  static constexpr size_t kFlatBytesMax = size_t{64} << 10;
 
   // `entry`: the one at that place now. The keyspace must outlive the job.
   PackingJob(Keyspace* keyspace, PackingPlace place, Entry* entry);
@@ -41,7 +43,8 @@ class PackingJob {
   // The value is plain, or becomes so, and laps pass over it until there is a new dictionary.
   void LeavePlain();
 
-  void Begin(DictionaryShelf::Advice advice, PackingEffort effort);
+  // The packer serves this job until that is done.
+  void Begin(DictionaryShelf::Advice advice, PackingEffort effort, TextPacker& packer);
   // Returns true when the job is done.
   bool Step(TextPacker& packer);
 
@@ -60,7 +63,6 @@ class PackingJob {
   std::optional<FlatValue> value_;
   DictionaryShelf::Advice advice_;
   PackingEffort effort_ = PackingEffort::kQuick;
-  size_t done_bytes_ = 0;
   bool has_left_plain_ = false;
   std::string stored_;
 };

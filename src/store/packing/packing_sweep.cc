@@ -51,7 +51,7 @@ void PackingSweep::Tick(PackingUrge urge) {
                              (leftovers_.quick && urge.is_thorough) ||
                              keyspace_->stats().packed_reads != reads_at_lap_;
   if (may_have_retired || (urge.packs_plain && may_have_cold)) return BeginLap({});
-  // To build its tables again takes a millisecond or two, which a busy thread should not spend.
+  // A busy thread may be pressed at any time, and then cannot wait for its tables.
   if (urge.is_thorough || !urge.packs_plain) packer_ = {};
 }
 
@@ -89,6 +89,12 @@ void PackingSweep::EndLap() {
 
 void PackingSweep::Run(DictionaryShelf::Training training) {
   trains_here_ ? training() : shelf_->Run(std::move(training));
+}
+
+bool PackingSweep::HasOrOrdersTables(DictionaryId dictionary, PackingEffort effort) {
+  if (packer_.HasTables(dictionary, effort)) return true;
+  if (auto builder = packer_.BuilderOfTables(dictionary, effort)) Run(std::move(builder));
+  return packer_.HasTables(dictionary, effort);
 }
 
 bool PackingSweep::Chooses(Entry* entry, PackingUrge urge) {
@@ -165,10 +171,11 @@ void PackingSweep::BeginJob(PackingPlace place, PackingUrge urge) {
                              .walk = this});
   }
   if (advice.training) Run(std::exchange(advice.training, {}));
-  if (advice.kind == DictionaryShelf::Advice::Kind::kPack) {
+  const PackingEffort effort = urge.is_thorough ? PackingEffort::kThorough : PackingEffort::kQuick;
+  if (advice.kind == DictionaryShelf::Advice::Kind::kPack &&
+      (urge.is_pressed || HasOrOrdersTables(advice.dictionary.id(), effort))) {
     lap_->leftovers.retired |= IsRetired(advice.dictionary.id());
-    return job.Begin(std::move(advice),
-                     urge.is_thorough ? PackingEffort::kThorough : PackingEffort::kQuick);
+    return job.Begin(std::move(advice), effort, packer_);
   }
   if (advice.kind == DictionaryShelf::Advice::Kind::kLeave) {
     job.LeavePlain();

@@ -74,6 +74,7 @@ class PackingSweep {
   void WalkOn(PackingUrge urge);
   bool Chooses(Entry* entry, PackingUrge urge);
   void BeginJob(PackingPlace place, PackingUrge urge);
+  bool HasOrOrdersTables(DictionaryId dictionary, PackingEffort effort);
   void Run(DictionaryShelf::Training training);
 
   Keyspace* keyspace_;

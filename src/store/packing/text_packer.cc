@@ -26,15 +26,45 @@ void TextPacker::FreeContext::operator()(ZSTD_CCtx* context) const {
   ZSTD_freeCCtx(context);
 }
 
-ZSTD_CCtx* TextPacker::ContextFor(DictionaryId dictionary, PackingEffort effort) {
+void TextPacker::HeldTables::Build() {
+  tables = dictionary->MatchTables(effort);
+  is_built = true;
+}
+
+TextPacker::Held::const_iterator TextPacker::Find(DictionaryId dictionary,
+                                                  PackingEffort effort) const {
+  return std::ranges::find_if(held_, [&](const std::shared_ptr<HeldTables>& held) {
+    return held->dictionary.id() == dictionary && held->effort == effort;
+  });
+}
+
+std::shared_ptr<TextPacker::HeldTables> TextPacker::Hold(DictionaryId dictionary,
+                                                         PackingEffort effort) {
   constexpr size_t kHeldMax = 32;
+  if (held_.size() == kHeldMax) held_.erase(held_.begin());
+  return held_.emplace_back(std::make_shared<HeldTables>(DictionaryRef(dictionary), effort));
+}
+
+bool TextPacker::HasTables(DictionaryId dictionary, PackingEffort effort) const {
+  const auto found = Find(dictionary, effort);
+  return dictionary < kFirstDictionary || (found != held_.end() && (*found)->is_built);
+}
+
+std::function<void()> TextPacker::BuilderOfTables(DictionaryId dictionary, PackingEffort effort) {
+  if (Find(dictionary, effort) != held_.end()) return {};
+  return [held = Hold(dictionary, effort)] { held->Build(); };
+}
+
+ZSTD_CCtx* TextPacker::ContextFor(DictionaryId dictionary, PackingEffort effort) {
   if (context_ == nullptr) {
     context_.reset(ZSTD_createCCtx_advanced(kZstdMemoryInTransit));
     TORC_CHECK(context_ != nullptr, "a context fits");
     ZSTD_CCtx_setParameter(context_.get(), ZSTD_c_format, ZSTD_f_zstd1_magicless);
     ZSTD_CCtx_setParameter(context_.get(), ZSTD_c_contentSizeFlag, 0);
     ZSTD_CCtx_setParameter(context_.get(), ZSTD_c_dictIDFlag, 0);
+    ZSTD_CCtx_setParameter(context_.get(), ZSTD_c_stableInBuffer, 1);
   }
+  ZSTD_CCtx_reset(context_.get(), ZSTD_reset_session_only);
   // A dictionary's tables have a level of their own.
   const int level = effort == PackingEffort::kQuick ? 1 : 5;
   ZSTD_CCtx_setParameter(context_.get(), ZSTD_c_compressionLevel, level);
@@ -42,23 +72,38 @@ ZSTD_CCtx* TextPacker::ContextFor(DictionaryId dictionary, PackingEffort effort)
     ZSTD_CCtx_refCDict(context_.get(), nullptr);
     return context_.get();
   }
-  const auto found = std::ranges::find_if(held_, [&](const HeldTables& held) {
-    return held.dictionary.id() == dictionary && held.effort == effort;
-  });
-  if (found != held_.end()) {
-    std::rotate(found, found + 1, held_.end());
-  } else {
-    if (held_.size() == kHeldMax) held_.erase(held_.begin());
-    held_.push_back(
-        {DictionaryRef(dictionary), effort, Dictionary::Of(dictionary)->MatchTables(effort)});
-  }
-  ZSTD_CCtx_refCDict(context_.get(), held_.back().tables.get());
+  const auto found = Find(dictionary, effort);
+  const std::shared_ptr<HeldTables> held = found == held_.end() ? nullptr : *found;
+  if (held != nullptr) held_.erase(found);
+  held != nullptr && held->is_built ? held_.push_back(held) : Hold(dictionary, effort)->Build();
+  ZSTD_CCtx_refCDict(context_.get(), held_.back()->tables.get());
   return context_.get();
 }
 
 void TextPacker::DropRetired() {
-  if (context_ != nullptr) ZSTD_CCtx_refCDict(context_.get(), nullptr);
-  std::erase_if(held_, [](const HeldTables& held) { return held.dictionary->is_retired(); });
+  std::erase_if(held_, [](const auto& held) { return held->dictionary->is_retired(); });
+}
+
+void TextPacker::Begin(std::string_view text, DictionaryId dictionary, PackingEffort effort) {
+  ZSTD_CCtx_setPledgedSrcSize(ContextFor(dictionary, effort), text.size());
+  text_ = text;
+  done_bytes_ = 0;
+}
+
+bool TextPacker::AppendPart(size_t part_bytes, std::string* out) {
+  ZSTD_inBuffer part{text_.data(), std::min(text_.size(), done_bytes_ + part_bytes), done_bytes_};
+  const bool is_last = part.size == text_.size();
+  const size_t from = out->size();
+  const size_t end = from + ZSTD_compressBound(part.size - part.pos);
+  out->resize_and_overwrite(end, [&](char* begin, size_t /*size*/) {
+    ZSTD_outBuffer room{begin, end, from};
+    const size_t left_bytes =
+        ZSTD_compressStream2(context_.get(), &room, &part, is_last ? ZSTD_e_end : ZSTD_e_flush);
+    TORC_CHECK(left_bytes == 0, "there is room for any text");
+    return room.pos;
+  });
+  done_bytes_ = part.size;
+  return is_last;
 }
 
 void TextPacker::Append(std::string_view text, DictionaryId dictionary, PackingEffort effort,

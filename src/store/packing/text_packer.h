@@ -6,7 +6,9 @@
 // A packed text is what the library made of it, without any header: whoever keeps it keeps its plain
 // size and the DictionaryId. With Zstandard, the packed pieces of a text may follow one another.
 
+#include <atomic>
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -24,6 +26,16 @@ class TextPacker {
   void Append(std::string_view text, DictionaryId dictionary, PackingEffort effort,
               std::string* out);
 
+  // The same with Zstandard, a part at a time. The text stays where it is, and no other is packed meanwhile.
+  void Begin(std::string_view text, DictionaryId dictionary, PackingEffort effort);
+  // Returns true if that was the last part.
+  bool AppendPart(size_t part_bytes, std::string* out);
+
+  // A dictionary's tables take 2 ms to build. Whoever needs them does that, unless another thread has run this.
+  // Returns nothing if they have been asked for already.
+  std::function<void()> BuilderOfTables(DictionaryId dictionary, PackingEffort effort);
+  bool HasTables(DictionaryId dictionary, PackingEffort effort) const;
+
   // Lets go of dictionaries that are retired.
   void DropRetired();
 
@@ -37,12 +49,20 @@ class TextPacker {
   struct HeldTables {
     DictionaryRef dictionary;
     PackingEffort effort;
-    std::shared_ptr<const ZSTD_CDict_s> tables;
+    std::shared_ptr<const ZSTD_CDict_s> tables{};
+    std::atomic<bool> is_built = false;
+
+    void Build();
   };
+  using Held = std::vector<std::shared_ptr<HeldTables>>;
 
   ZSTD_CCtx_s* ContextFor(DictionaryId dictionary, PackingEffort effort);
+  Held::const_iterator Find(DictionaryId dictionary, PackingEffort effort) const;
+  std::shared_ptr<HeldTables> Hold(DictionaryId dictionary, PackingEffort effort);
 
-  std::vector<HeldTables> held_;  // the most recently used is last
+  Held held_;              // the most recently used is last
+  std::string_view text_;  // of Begin
+  size_t done_bytes_ = 0;
   std::unique_ptr<ZSTD_CCtx_s, FreeContext> context_;
 };
 

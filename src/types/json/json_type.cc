@@ -40,9 +40,9 @@ size_t JsonValueCount(const Entry& entry) {
 std::optional<FlatValue> FlattenJson(const Entry& entry, std::string* scratch) {
   const JsonView root = JsonOf(entry);
   if (!root.is_node()) return FlatValue{{}, root.item()};
-  if (root.packed_bytes() > PackingJob::kStepBytes) return std::nullopt;
+  if (root.packed_bytes() > PackingJob::kFlatBytesMax) return std::nullopt;
   AppendJsonText(root, scratch);
-  if (scratch->size() > PackingJob::kStepBytes) return std::nullopt;
+  if (scratch->size() > PackingJob::kFlatBytesMax) return std::nullopt;
   return FlatValue{"t", *scratch};
 }
 
