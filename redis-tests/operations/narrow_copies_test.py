@@ -17,8 +17,9 @@ from standalone_cluster import StandaloneCluster  # noqa: E402
 SERVER = "torc-server"
 SIZES = (1, 5, 120, 140, 400, 3000)
 SETS = [f"{kind}:{size}" for kind in ("words", "numbers") for size in SIZES] + ["missing", "text"]
-RANGES = [(0, 9), (-5, -1), (0, -1), (7, 2), (0, 9, "REV"), (10, "(50", "BYSCORE"), ("+inf", 5, "BYSCORE", "REV", "LIMIT", 2, 300),
-          ("[a", "+", "BYLEX", "LIMIT", 0, 5), (0, 9, "WITHSCORES"), ("x", 9), (0, 9, "LIMIT", 0, 1)]
+RANGES = [(0, 9), (-5, -1), (0, -1), (7, 2), (0, 9, "REV"), (10, "(50", "BYSCORE"),
+          ("+inf", 5, "BYSCORE", "REV", "LIMIT", 2, 300), ("[a", "+", "BYLEX", "LIMIT", 0, 5),
+          (0, 9, "WITHSCORES"), ("x", 9), (0, 9, "LIMIT", 0, 1)]
 
 
 def comparable(reply):

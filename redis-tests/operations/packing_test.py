@@ -181,7 +181,8 @@ class ThreeNodes(Packed):
         self.nodes[2].kill()
         self.nodes[2].wipe()
         self.nodes[2].start()
-        self.until(lambda: self.answers(self.nodes[2].standalone_port) and figure(self.nodes[2], "packed_keys") > 0.5 * self.count, 120)
+        self.until(lambda: self.answers(self.nodes[2].standalone_port) and
+                   figure(self.nodes[2], "packed_keys") > 0.5 * self.count, 120)
         self.assert_all_hold_all()
 
     def test_a_single_partition_is_not_held_plain_while_it_arrives(self):
@@ -197,7 +198,8 @@ class ThreeNodes(Packed):
     def test_partitions_move_to_a_fourth_node_and_a_flush_ends_all_dictionaries(self):
         self.start("cluster-durability none")
         self.cluster.add().start("--cluster-join", f"127.0.0.1:{self.nodes[0].port}")
-        self.until(lambda: self.answers(self.nodes[3].standalone_port) and figure(self.nodes[3], "packed_keys") > 0.4 * self.count, 120)
+        self.until(lambda: self.answers(self.nodes[3].standalone_port) and
+                   figure(self.nodes[3], "packed_keys") > 0.4 * self.count, 120)
         self.assert_all_hold_all()
         self.link(self.nodes[0].standalone_port).call("FLUSHALL")
         self.until(lambda: all(figure(node, "packing_dictionaries") == 0 for node in self.nodes), 120)

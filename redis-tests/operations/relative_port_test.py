@@ -51,9 +51,11 @@ class RelativePort(unittest.TestCase):
             self.assertRegex(file.read(), r'\nhttp-port "?\+1"?\n')
 
     def test_one_that_stays_closed_is_named(self) -> None:
-        for line, port in (("http-port", 0), ("standalone-port", 0), ("sentinel-port", 0), ("standalone-tls-port", node_ports(1))):
+        for line, port in (("http-port", 0), ("standalone-port", 0), ("sentinel-port", 0),
+                           ("standalone-tls-port", node_ports(1))):
             with self.subTest(line), tempfile.TemporaryDirectory(prefix="torc-port-") as folder:
-                done = subprocess.run([SERVER, "--check-config", "--port", str(port), "--unixsocket", "socket", f"--{line}", "+1"],
+                done = subprocess.run([SERVER, "--check-config", "--port", str(port), "--unixsocket", "socket",
+                                       f"--{line}", "+1"],
                                       cwd=folder, text=True, capture_output=True, timeout=60, check=False)
                 self.assertIn(f"{line} has no effect", done.stdout + done.stderr)
 

@@ -146,7 +146,7 @@ void PackingPace::EveryTick(size_t shard_count) {
 }
 
 bool PackingPace::StepSlice() {
-  constexpr int64_t kSliceNs = 200'000;
+  constexpr int64_t kPackingSliceNs = 200'000;
   constexpr int kStepsMax = 2000;  // a simulated clock stands still
   // A replica and a node's copies are written whether or not there is room. Above the limit a slice
   // therefore lasts until it has freed what the turn has added.
@@ -162,7 +162,7 @@ bool PackingPace::StepSlice() {
   int64_t spent_ns = 0;
   int steps = 0;
   const auto goes_on = [&] {
-    return (spent_ns < kSliceNs && steps < kStepsMax) ||
+    return (spent_ns < kPackingSliceNs && steps < kStepsMax) ||
            (is_behind && DataBytes() > bytes_max && IsAboveLimit(*budget_));
   };
   is_running_ = false;
