@@ -206,6 +206,25 @@ TEST_CASE("each command that changes large values is seen before or after, whate
   }
 }
 
+TEST_CASE_FIXTURE(Long, "a little is trimmed from a large value without a copy of it") {
+  others.may = false;
+  FillAll(engine);
+  others.may = true;
+  engine.Run("CONFIG SET long-command-slice-us 2");
+  Keyspace& keyspace = engine.keyspace();
+  for (const auto& [key, command] :
+       {std::pair("list", "LTRIM list 1 -1"), std::pair("zset", "ZREMRANGEBYRANK zset 0 0"),
+        std::pair("stream", "XTRIM stream MAXLEN 299")}) {
+    CAPTURE(key);
+    const auto box = [&] { return keyspace.Peek(DbIndex(), keyspace.Ref(key)).entry->value_box(); };
+    const void* const before = box();
+    engine.Run(command);
+    CHECK(box() == before);
+  }
+  CHECK(engine.Run("LLEN list") + engine.Run("ZCARD zset") + engine.Run("XLEN stream") ==
+        "299299299");
+}
+
 TEST_CASE_FIXTURE(Long, "many pending entries change hands, or are dropped, at one moment") {
   FillAll(engine);
   engine.Run("XTRIM stream MAXLEN 100");

@@ -53,7 +53,8 @@ void Xtrim(CommandContext& context, ArgCursor args) {
   if (found.wrong_type) return;
   if (found.stream == nullptr) return context.reply.Integer(0);
   Yielder yielder(context);
-  WorkingCopy copy(context, yielder, key, context.Find(key));
+  WorkingCopy copy(context, yielder, key, context.Find(key),
+                   found.stream->TrimEstimate(trim.trim()));
   StreamValue& stream = *static_cast<StreamValue*>(copy.entry()->value_box());
   const Trimmed trimmed = TrimStream(&stream, trim.trim(), trim.references(), copy.pace());
   context.reply.Integer(static_cast<int64_t>(trimmed.count));

@@ -1,5 +1,7 @@
 // ZREMRANGEBYRANK, ZREMRANGEBYSCORE, ZREMRANGEBYLEX.
 
+#include <algorithm>
+
 #include "command/yield/working_copy.h"
 #include "command/yield/yielder.h"
 #include "resp/errors.h"
@@ -18,10 +20,12 @@ void RemoveSpan(CommandContext& context, const KeyRef& key, std::string_view eve
   WritableZset place = WriteZset(context, key);
   if (place.wrong_type) return;
   if (!place.found) return context.reply.Integer(0);
-  const RankSpan span = span_in(ZsetView(*place.found.entry));
+  const ZsetView zset(*place.found.entry);
+  const RankSpan span = span_in(zset);
   if (span.count > 0) {
     Yielder yielder(context);
-    WorkingCopy copy(context, yielder, key, place.found);
+    WorkingCopy copy(context, yielder, key, place.found,
+                     std::min<uint64_t>(zset.size(), kElementsOfPick * span.count));
     place.zset(context, copy.entry()).EraseRanks(span.first, span.count, copy.pace());
     place.found = copy.Commit();
     context.Changed(EventClass::kSortedSet, event, key.text, span.count);
