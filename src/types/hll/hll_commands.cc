@@ -167,9 +167,11 @@ void Pfmerge(CommandContext& context, ArgCursor args) {
                                                 : std::string(StringView(*string.entry()).text());
   if (sum.any_dense && !MakeDense(&bytes)) return context.reply.Error(kCorruptHyperLogLog);
   const size_t sparse_bytes_max = SparseBytesMax(context, key);
-  for (uint32_t i = 0; i < kHllRegisterCount; ++i) {
+  const auto is_dense = [&] { return HllEncodingOf(bytes) == HllEncoding::kDense; };
+  for (uint32_t i = 0; i < kHllRegisterCount && !is_dense(); ++i) {
     if (sum.registers[i] > 0) Observe(&bytes, {i, sum.registers[i]}, sparse_bytes_max);
   }
+  if (is_dense()) SetDenseRegisters(sum.registers, bytes.data());
   InvalidateCardinality(bytes.data());
   StoreHyperLogLog(string, bytes);
   ReplayForCopies(context, key);

@@ -244,6 +244,21 @@ bool MergeRegisters(std::string_view bytes, HllRegisters* registers) {
   });
 }
 
+TORC_VECTORISED void SetDenseRegisters(const HllRegisters& registers, char* bytes) {
+  using Bytes = Lanes<uint8_t, 16>;
+  constexpr size_t kDenseBytes = sizeof(Bytes) / 4 * 3;
+  char* dense = bytes + kHllHeaderBytes;
+  for (size_t at = 0; at < kHllRegisterCount; at += sizeof(Bytes), dense += kDenseBytes) {
+    Lanes<uint32_t, 16> four;
+    std::memcpy(&four, &registers[at], sizeof(four));
+    const auto joined = std::bit_cast<Bytes>((four & 0x3f) | (four >> 2 & 0xfc0) |
+                                             (four >> 4 & 0x3f000) | (four >> 6 & 0xfc0000));
+    const Bytes close = __builtin_shufflevector(joined, joined, 0, 1, 2, 4, 5, 6, 8, 9, 10, 12, 13,
+                                                14, 15, 15, 15, 15);
+    std::memcpy(dense, &close, kDenseBytes);
+  }
+}
+
 std::optional<uint64_t> CachedCardinality(std::string_view bytes) {
   const uint64_t cached = LoadLittle(bytes.data() + kCardinalityAt, sizeof(cached));
   if ((cached & kOutOfDate) != 0) return std::nullopt;

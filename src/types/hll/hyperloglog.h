@@ -64,6 +64,8 @@ HllResult Observe(std::string* bytes, HllObservation observation, size_t sparse_
 
 // Raises each register to what it is in `bytes`. False if that is damaged.
 [[nodiscard]] bool MergeRegisters(std::string_view bytes, HllRegisters* registers);
+// Replaces all registers of a dense one.
+void SetDenseRegisters(const HllRegisters& registers, char* bytes);
 // The runs of a sparse one as PFDEBUG DECODE shows them, up to one that is cut off.
 std::string DescribeSparse(std::string_view bytes);
 

@@ -57,6 +57,20 @@ TEST_CASE("registers raised one by one read back the same from runs and from bit
   }
 }
 
+TEST_CASE("registers set all at once are the bytes of those raised one by one") {
+  Rng rng(12);
+  std::string raised = NewHyperLogLog();
+  REQUIRE(MakeDense(&raised));
+  std::string set = raised;
+  HllRegisters registers{};
+  for (uint32_t index = 0; index < kHllRegisterCount; ++index) {
+    registers[index] = static_cast<uint8_t>(rng.Below(64));
+    ObserveDense(raised.data(), {index, registers[index]});
+  }
+  SetDenseRegisters(registers, set.data());
+  CHECK(set == raised);
+}
+
 TEST_CASE("a count that no run can hold makes the value dense") {
   std::string bytes = NewHyperLogLog();
   CHECK(Observe(&bytes, {5, 33}, kSparseBytesMax) == HllResult::kChanged);
