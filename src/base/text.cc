@@ -99,6 +99,7 @@ std::optional<double> ParseDouble(std::string_view text) {
 }
 
 std::optional<long double> ParseLongDouble(std::string_view text) {
+  if (const auto whole = ParseInt64(text)) return static_cast<long double>(*whole);
   return ParseFloating<long double>(text,
                                     [](const char* s, char** e) { return std::strtold(s, e); });
 }
@@ -137,7 +138,9 @@ std::string FormatDouble(double value) {
 
 std::string FormatLongDouble(long double value) {
   if (std::isinf(value)) return value > 0 ? "inf" : "-inf";
-  std::string text = Format("%.17Lf", value);
+  // Coordinates and whole numbers are doubles, whose digits take a quarter of the time.
+  const auto narrow = static_cast<double>(value);
+  std::string text = narrow == value ? FormatFixed(narrow, 17) : Format("%.17Lf", value);
   if (text.find('.') != std::string::npos) {
     while (text.back() == '0') text.pop_back();
     if (text.back() == '.') text.pop_back();

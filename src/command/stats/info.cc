@@ -24,9 +24,12 @@ void InfoWriter::Field(std::string_view name, std::string_view value) {
   const size_t begin = out_->size();
   out_->append(name).append(":").append(value);
   const std::span<char> line = std::span(*out_).subspan(begin);
-  BlankControls(line);
-  if (std::ranges::any_of(line, [](unsigned char c) { return c >= 0x80; }))
+  uint8_t highest = 0;
+  for (const char c : line) highest = std::max(highest, static_cast<uint8_t>(c - ' '));
+  if (highest > '~' - ' ') {
+    BlankControls(line);
     out_->replace(begin, line.size(), Utf8Line(std::string_view(line)));
+  }
   out_->append("\r\n");
 }
 

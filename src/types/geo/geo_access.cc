@@ -44,7 +44,7 @@ void ReplyPoint(ReplyWriter& reply, const GeoPoint& point) {
 }
 
 void ReplyDistance(ReplyWriter& reply, double distance) {
-  reply.Bulk(Format("%.4f", distance));
+  reply.Bulk(FormatFixed(distance, 4));
 }
 
 }  // namespace torc
