@@ -187,6 +187,7 @@ std::string_view RdbReader::EncodedString(uint64_t encoding) {
   int64_t value = 0;
   switch (encoding) {
     case kRdbStringInt8:
+      // NOLINTNEXTLINE(bugprone-signed-char-misuse): it is a signed number
       value = static_cast<int8_t>(U8());
       break;
     case kRdbStringInt16:

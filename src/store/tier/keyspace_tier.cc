@@ -171,7 +171,7 @@ StatusOr<FoundEntry> KeyspaceTier::Install(DbIndex db, const KeyRef& key, const 
   }
   // The key is not new to an index or to the undo log.
   PartitionTable& table = *keyspace_->TableOf(db, key.partition);
-  std::shared_ptr<TableObserver> observer = std::move(table.observer);
+  std::shared_ptr<TableObserver> observer = std::exchange(table.observer, nullptr);
   UndoLog* const undo = std::exchange(keyspace_->undo_log_, nullptr);
   keyspace_->Adopt(db, key, entry);
   keyspace_->undo_log_ = undo;
@@ -349,7 +349,7 @@ KeyspaceTier::Spilled KeyspaceTier::Spill(const SampledKey& key, uint64_t hash) 
   }
   if (table.owed_to != nullptr && entry->mark() != table.mark) SnapshotWalk::Show(table, entry);
   // The key stays, as far as an index is concerned.
-  std::shared_ptr<TableObserver> observer = std::move(table.observer);
+  std::shared_ptr<TableObserver> observer = std::exchange(table.observer, nullptr);
   keyspace_->usage_.CountOut(database, table, *entry);
   table.observer = std::move(observer);
   table.Erase(table.Find(hash, [entry](const Entry* other) { return other == entry; }), hash);

@@ -21,8 +21,9 @@ uint8_t ByteAt(std::string_view bytes, uint64_t index) {
 using BitLanes = Lanes<uint64_t, 32>;
 
 [[gnu::always_inline]] inline uint64_t CountOnesInLanes(const BitLanes& lanes) {
-  return static_cast<uint64_t>(std::popcount(lanes[0]) + std::popcount(lanes[1]) +
-                               std::popcount(lanes[2]) + std::popcount(lanes[3]));
+  const int count = std::popcount(lanes[0]) + std::popcount(lanes[1]) + std::popcount(lanes[2]) +
+                    std::popcount(lanes[3]);
+  return static_cast<uint64_t>(count);
 }
 
 // Adds 2^kLevel vectors to `sums`, bit by bit: sums[i] has the digits of weight 2^i. What is carried
