@@ -56,8 +56,8 @@ class GainWatch {
   };
 
   Window window_;
-  double first_left_ =
-      0;  // stored ÷ plain in the first window since the training; 0: not known yet
+  // Stored ÷ plain in the first window since the training; 0: not known yet.
+  double first_left_ = 0;
   double last_left_ = 1;
   uint32_t patience_ = 2;  // in bad windows
   uint32_t bad_windows_ = 0;

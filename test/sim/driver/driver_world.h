@@ -130,8 +130,7 @@ class DriverWorld {
   uint64_t thread_moves = 0;        // likewise
   int64_t memory_bytes_max = 0;     // maxmemory, with volatile-lru; 0: none
   bool drops_stale_copies = false;  // at each turn, and not only when memory is nearly full
-  bool packs_values =
-      false;  // all, as soon as they are written; not where memory is to become full
+  bool packs_values = false;        // all, at once; not where memory is to become full
   bool has_tier = false;
   int64_t disk_bytes_max = INT64_MAX / 2;  // of a tier
   SimTime forgotten_at{0};                 // when a disk has last lost what was acknowledged
