@@ -113,14 +113,6 @@ typename CowTree<Traits>::Cursor CowTree<Traits>::At(uint64_t position) const {
   return at;
 }
 
-// std::partition_point without a jump that depends on the answer: half of those are mispredicted.
-template <class Slot, class Before>
-const Slot* FirstSlotNotBefore(const Slot* first, uint32_t count, const Before& before) {
-  if (count == 0) return first;
-  for (; count > 1; count -= count / 2) first += before(first[count / 2]) ? count / 2 : 0;
-  return first + (before(*first) ? 1 : 0);
-}
-
 template <class Traits>
 template <class Before>
 typename CowTree<Traits>::Cursor CowTree<Traits>::LowerBound(Before&& before) const {
@@ -132,15 +124,15 @@ typename CowTree<Traits>::Cursor CowTree<Traits>::LowerBound(Before&& before) co
     // The last child whose first item is before what is searched holds the boundary, or ends at it.
     const Child* const children = Nodes::AsBranch(node)->slots;
     const Child* const found =
-        FirstSlotNotBefore(children + 1, node->count - 1U,
-                           [&](const Child& child) { return before(child.first); }) -
+        std::partition_point(children + 1, children + node->count,
+                             [&](const Child& child) { return before(child.first); }) -
         1;
     at.steps_[level] = {node, static_cast<uint32_t>(found - children)};
     node = found->node;
     Nodes::Prefetch(node, level - 1);
   }
   const Item* const items = Nodes::AsLeaf(node)->slots;
-  const Item* const found = FirstSlotNotBefore(items, node->count, before);
+  const Item* const found = std::partition_point(items, items + node->count, before);
   at.steps_[0] = {node, static_cast<uint32_t>(found - items)};
   if (at.at_end() && at.height_ > 1 && StepForward(at, 1)) DescendFirst(at, 1);
   return at;
