@@ -1,7 +1,6 @@
 #include "store/packing/dictionary_shelf.h"
 
 #include <algorithm>
-#include <deque>
 #include <string>
 #include <utility>
 
@@ -15,6 +14,7 @@ constexpr size_t kDictionaryBytesMin = size_t{16} << 10;
 constexpr size_t kDictionaryBytesMax = size_t{256} << 10;
 constexpr size_t kSampledPerDictionaryByte = 16;
 constexpr size_t kDraftedBytesMin = size_t{32} << 10;
+constexpr size_t kFormerMax = 3;
 constexpr size_t kTrainedBytesMin = size_t{64} << 10;
 // Below it a prefix gains less from a dictionary of its own than that takes.
 constexpr size_t kBranchBytesMin = size_t{16} << 20;
@@ -59,7 +59,7 @@ struct DictionaryShelf::Family {
   bool is_served = false;
   bool has_had_dictionary = false;
   Dated current;
-  std::deque<Dated> former;
+  std::vector<Dated> former;
   size_t dictionary_bytes = 0;  // what the last training was asked for
   size_t offered_bytes = 0;     // of all new values
   size_t offered_when_trained = 0;
@@ -67,6 +67,7 @@ struct DictionaryShelf::Family {
   ValueSamples samples;
   size_t sampled_among_bytes = 0;  // Bytes() at the last sample
   const void* sampled_by = nullptr;
+  uint64_t waits_since = 0;  // the retirement count when its values began to wait for a dictionary
 };
 
 DictionaryShelf::DictionaryShelf() = default;
@@ -80,7 +81,16 @@ std::shared_ptr<DictionaryShelf::Family> DictionaryShelf::FamilyOf(const Offer& 
   }
   if (family_count_ >= kFamiliesMax) return nullptr;
   ++family_count_;
-  return families_[offer.scope].emplace_back(std::make_shared<Family>(offer.scope, now_));
+  auto family = std::make_shared<Family>(offer.scope, now_);
+  Renew(family.get());
+  return families_[offer.scope].emplace_back(std::move(family));
+}
+
+void DictionaryShelf::Renew(Family* family) {
+  Retire(&family->current.dictionary);
+  family->is_served = false;
+  family->state = Family::State::kSampling;
+  family->waits_since = retirement_count();
 }
 
 DictionaryShelf::Advice DictionaryShelf::Advise(const Offer& offer) {
@@ -88,11 +98,8 @@ DictionaryShelf::Advice DictionaryShelf::Advise(const Offer& offer) {
   Advice advice{.family = FamilyOf(offer)};
   if (advice.family == nullptr) return advice;
   Family& family = *advice.family;
-  if (family.state == Family::State::kSettled && family.IsOutgrown(offer.keyspace_bytes)) {
-    Retire(&family.current.dictionary);
-    family.is_served = false;
-    family.state = Family::State::kSampling;
-  }
+  if (family.state == Family::State::kSettled && family.IsOutgrown(offer.keyspace_bytes))
+    Renew(&family);
   if (family.state == Family::State::kSampling) {
     family.samples.Add(offer.key, family.prefix.size(), offer.text);
     family.has_had_dictionary |= !offer.is_new;  // before its database was swapped, say
@@ -129,13 +136,14 @@ void DictionaryShelf::Report(const Advice& advice, size_t plain_bytes, size_t st
     advice.family->NoteGain(plain_bytes, stored_bytes);
 }
 
-std::vector<DictionaryShelf::Training> DictionaryShelf::EndSampling(const void* walk) {
+std::vector<DictionaryShelf::Training> DictionaryShelf::EndSampling(
+    const void* walk, uint64_t retirement_count_at_begin) {
   const std::lock_guard lock(mutex_);
   std::vector<std::shared_ptr<Family>> waiting;
   for (const auto& [scope, families] : families_) {
     for (const std::shared_ptr<Family>& family : families) {
       if (family->state == Family::State::kSampling && !family->is_served &&
-          family->sampled_by == walk)
+          family->sampled_by == walk && family->waits_since <= retirement_count_at_begin)
         waiting.push_back(family);
     }
   }
@@ -156,7 +164,13 @@ DictionaryShelf::Training DictionaryShelf::BeginTraining(const std::shared_ptr<F
   const bool succeeds = !family->is_served && family->has_had_dictionary;
   const bool has_room =
       succeeds || limit_bytes() == 0 || Dictionary::ReadTotals().bytes < limit_bytes() / 32;
+  if (!has_room && family->is_served) {
+    family->state = Family::State::kSettled;
+    family->gains.NoteTrained();
+    return {};
+  }
   if (samples->size_bytes() < kTrainedBytesMin || !has_room) {
+    if (has_room) family->offered_bytes = 0;  // it is small now, whatever it has been
     Shelve(family.get(), {}, 0);
     return {};
   }
@@ -181,12 +195,7 @@ DictionaryShelf::Training DictionaryShelf::BeginTraining(const std::shared_ptr<F
 }
 
 void DictionaryShelf::Shelve(Family* family, DictionaryRef trained, size_t dictionary_bytes) {
-  constexpr size_t kFormerMax = 3;
   if (family->is_served && family->current.dictionary) family->former.push_back(family->current);
-  if (family->former.size() > kFormerMax) {
-    Retire(&family->former.front().dictionary);
-    family->former.pop_front();
-  }
   if (!family->is_served) retirement_count_.fetch_add(1, std::memory_order_release);
   if (trained) trained_count_.fetch_add(1, std::memory_order_release);
   family->has_had_dictionary = trained || !family->former.empty();
@@ -231,13 +240,12 @@ void DictionaryShelf::Tick(const Circumstances& circumstances) {
                     [](const Family::Dated& former) { return !former.dictionary->is_shared(); });
       // All are renewed at once, so that the new one is trained on the old values too.
       const Family::Dated& oldest = family->former.empty() ? family->current : family->former[0];
-      if (now < oldest.made_at + kRenewalMs || family->state == Family::State::kTraining) continue;
+      const bool is_due = now >= oldest.made_at + kRenewalMs || family->former.size() > kFormerMax;
+      if (!is_due || family->state == Family::State::kTraining) continue;
       for (Family::Dated& former : std::exchange(family->former, {})) Retire(&former.dictionary);
-      Retire(&family->current.dictionary);
+      Renew(family.get());
       family->current = {.dictionary = {}, .made_at = now};
       family->samples = {};
-      family->is_served = false;
-      family->state = Family::State::kSampling;
     }
   }
 }

@@ -71,8 +71,9 @@ class DictionaryShelf {
   Advice Advise(const Offer& offer);
   // What became of a new value that was to be packed; `stored_bytes` is `plain_bytes` if it stays plain.
   void Report(const Advice& advice, size_t plain_bytes, size_t stored_bytes);
-  // The walk has seen all its keys: families that wait for its samples make do with what they have.
-  std::vector<Training> EndSampling(const void* walk);
+  // The walk has seen all its keys: families that wait for its samples make do with what they have,
+  // unless they began to wait on its way, and so have seen only a part of their values.
+  std::vector<Training> EndSampling(const void* walk, uint64_t retirement_count_at_begin);
 
   // Retires the dictionaries of a database, or of all.
   void Forget(std::optional<DbIndex> db);
@@ -95,6 +96,7 @@ class DictionaryShelf {
 
  private:
   std::shared_ptr<Family> FamilyOf(const Offer& offer);
+  void Renew(Family* family);
   Training BeginTraining(const std::shared_ptr<Family>& family);
   void Shelve(Family* family, DictionaryRef trained, size_t dictionary_bytes);
   void Retire(DictionaryRef* dictionary);

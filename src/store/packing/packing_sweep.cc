@@ -84,7 +84,8 @@ void PackingSweep::BeginLap(PackingUrge urge) {
 void PackingSweep::EndLap() {
   leftovers_ = std::exchange(lap_, std::nullopt)->leftovers;
   lap_ended_at_ = keyspace_->now();
-  for (DictionaryShelf::Training& training : shelf_->EndSampling(this)) Run(std::move(training));
+  for (DictionaryShelf::Training& training : shelf_->EndSampling(this, retirements_at_lap_))
+    Run(std::move(training));
 }
 
 void PackingSweep::Run(DictionaryShelf::Training training) {

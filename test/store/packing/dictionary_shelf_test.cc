@@ -4,6 +4,7 @@
 
 #include <set>
 #include <string>
+#include <vector>
 
 #include "store/packing/text_packer.h"
 #include "support/sample_rows.h"
@@ -150,6 +151,50 @@ TEST_CASE("values of before a drift are not packed anew with the dictionary of a
   CHECK(old->is_retired());
   CHECK(fresh->is_retired());
   CHECK(user.Offer("row:0", SampleRow(1, 0)).kind == Kind::kWait);
+}
+
+TEST_CASE("after a fourth drift all values wait for a dictionary that knows them") {
+  ShelfUser user;
+  std::vector<DictionaryRef> all;
+  for (uint64_t kind = 1; kind <= 5; ++kind) {
+    user.PassMs(1);
+    all.push_back(user.OfferRows(kind, 4500));
+    REQUIRE(!all.front()->is_retired());
+  }
+  user.PassMs(1);
+  for (const DictionaryRef& each : all) CHECK(each->is_retired());
+  CHECK(user.Offer("row:0", SampleRow(1, 0)).kind == Kind::kWait);
+}
+
+TEST_CASE(
+    "a family that outgrows its dictionary at the end of a lap is not taken for a small one") {
+  ShelfUser user;
+  user.OfferRows(1, 400);
+  const uint64_t at_begin = user.shelf.retirement_count();
+  user.keyspace_bytes = size_t{20} << 20;
+  int count = 0;
+  while (user.OfferRows(1, 1)) REQUIRE(++count < 10'000);
+  CHECK(user.shelf.EndSampling(&user, at_begin).empty());
+  CHECK(user.Offer("row:0", SampleRow(1, 0)).kind == Kind::kWait);
+  CHECK(user.OfferRows(1, 2000));
+}
+
+TEST_CASE("a large family that has become small gets a dictionary as soon as it grows again") {
+  ShelfUser user;
+  user.OfferRows(1, 4000);
+  user.PassMs(DictionaryShelf::kRenewalMs);
+  user.OfferRows(1, 5);
+  CHECK(user.shelf.EndSampling(&user, user.shelf.retirement_count()).empty());
+  CHECK(user.Offer("row:0", SampleRow(1, 0)).kind == Kind::kPack);
+  CHECK(user.OfferRows(1, 1500));
+}
+
+TEST_CASE("a family that drifts keeps its dictionary if there is no room for another") {
+  ShelfUser user;
+  const DictionaryRef old = user.OfferRows(1, 3200);
+  user.limit_bytes = 32 * Dictionary::ReadTotals().bytes;
+  user.PassMs(1);
+  CHECK(user.OfferRows(2, 4500).id() == old.id());
 }
 
 TEST_CASE("a retired dictionary gets a successor although dictionaries have used up their share") {
