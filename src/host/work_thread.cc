@@ -50,7 +50,9 @@ void WorkThread::Serve() {
     lock.unlock();
     item.work();
     if (stands_back_) GiveWay();
+    if (!item.then) item = {};
     lock.lock();
+    if (!item.then) continue;
     finished_.push_back(std::move(item));
     // Several may come back before the loop looks: one message is enough.
     const bool tell = finished_.size() == 1;
@@ -82,7 +84,7 @@ void WorkThread::Wait() {
 
 void WorkThread::AwaitWork() {
   const auto done = std::make_shared<std::latch>(1);
-  Run([done] { done->count_down(); }, [] {});
+  Run([done] { done->count_down(); }, nullptr);
   done->wait();
 }
 

@@ -26,6 +26,7 @@ class WorkThread final : public WorkQueue {
   WorkThread(const WorkThread&) = delete;
   WorkThread& operator=(const WorkThread&) = delete;
 
+  // Without a `then` the loop hears nothing of the work.
   void Run(std::function<void()> work, std::function<void()> then) override;
   void Wait() override;
   // Blocks until the work that has been given so far is done. Runs no `then`.

@@ -344,7 +344,7 @@ void Server::StartSnapshots() {
   disk_thread_ = std::make_unique<WorkThread>(
       loop_.get(), [this](std::function<void()> work) { RunAlone(std::move(work)); });
   engine_options_.keyspace.dictionaries->set_runner(
-      [this](std::function<void()> training) { disk_thread_->Run(std::move(training), [] {}); });
+      [this](std::function<void()> training) { disk_thread_->Run(std::move(training), nullptr); });
   snapshots_ = std::make_unique<Snapshots>(
       Snapshots::Parts{.settings = &snapshot_settings_,
                        .services = &shard_->services(),
