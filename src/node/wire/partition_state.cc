@@ -11,7 +11,6 @@
 #include "persist/rdb_file.h"
 #include "persist/rdb_loader.h"
 #include "persist/rdb_reader.h"
-#include "store/packing/text_packer.h"
 #include "store/tier/keyspace_tier.h"
 
 namespace torc::cluster {
@@ -105,7 +104,8 @@ void PartitionState::Receive(std::string_view piece, Tier* tier) {
   constexpr uint64_t kPlainBytesMax = uint64_t{4} << 20;
   if (tier == nullptr && size_bytes >= kPlainBytesMax && !piece.empty()) {
     std::string packed;
-    TextPacker().Append(piece, kZstdAlone, PackingEffort::kQuick, &packed);
+    if (packer == nullptr) packer = std::make_shared<TextPacker>();
+    packer->Append(piece, kZstdAlone, PackingEffort::kQuick, &packed);
     packed_pieces.push_back({CopyToBuffer(packed), piece.size()});
     size_bytes += piece.size();
     return;

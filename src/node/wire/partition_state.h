@@ -14,6 +14,7 @@
 #include "persist/rdb_reader.h"
 #include "store/eviction.h"
 #include "store/keyspace.h"
+#include "store/packing/text_packer.h"
 #include "store/tier/tier.h"
 #include "store/type_ops.h"
 #include "torc/status.h"
@@ -43,6 +44,7 @@ struct PartitionState {
   std::shared_ptr<SpoolFile> spool{};  // has all bytes, if there is one
   std::deque<Buffer> pieces{};
   std::deque<PackedPiece> packed_pieces{};  // they follow `pieces`
+  std::shared_ptr<TextPacker> packer{};     // of those
   uint64_t size_bytes = 0;                  // total of all pieces ever added
   bool has_more = false;  // the saver is paused until the next stretch is requested
   bool has_time = false;  // load it slowly, to leave the core to others

@@ -31,8 +31,7 @@ void TextPacker::HeldTables::Build() {
   is_built = true;
 }
 
-TextPacker::Held::const_iterator TextPacker::Find(DictionaryId dictionary,
-                                                  PackingEffort effort) const {
+TextPacker::Held::iterator TextPacker::Find(DictionaryId dictionary, PackingEffort effort) {
   return std::ranges::find_if(held_, [&](const std::shared_ptr<HeldTables>& held) {
     return held->dictionary.id() == dictionary && held->effort == effort;
   });
@@ -45,7 +44,7 @@ std::shared_ptr<TextPacker::HeldTables> TextPacker::Hold(DictionaryId dictionary
   return held_.emplace_back(std::make_shared<HeldTables>(DictionaryRef(dictionary), effort));
 }
 
-bool TextPacker::HasTables(DictionaryId dictionary, PackingEffort effort) const {
+bool TextPacker::HasTables(DictionaryId dictionary, PackingEffort effort) {
   const auto found = Find(dictionary, effort);
   return dictionary < kFirstDictionary || (found != held_.end() && (*found)->is_built);
 }
@@ -73,9 +72,12 @@ ZSTD_CCtx* TextPacker::ContextFor(DictionaryId dictionary, PackingEffort effort)
     return context_.get();
   }
   const auto found = Find(dictionary, effort);
-  const std::shared_ptr<HeldTables> held = found == held_.end() ? nullptr : *found;
-  if (held != nullptr) held_.erase(found);
-  held != nullptr && held->is_built ? held_.push_back(held) : Hold(dictionary, effort)->Build();
+  if (found != held_.end() && (*found)->is_built) {
+    std::rotate(found, found + 1, held_.end());
+  } else {
+    if (found != held_.end()) held_.erase(found);  // another thread is building them
+    Hold(dictionary, effort)->Build();
+  }
   ZSTD_CCtx_refCDict(context_.get(), held_.back()->tables.get());
   return context_.get();
 }
@@ -108,19 +110,20 @@ bool TextPacker::AppendPart(size_t part_bytes, std::string* out) {
 
 void TextPacker::Append(std::string_view text, DictionaryId dictionary, PackingEffort effort,
                         std::string* out) {
-  const bool is_lz4 = dictionary == kLz4Alone;
+  if (dictionary != kLz4Alone) {
+    Begin(text, dictionary, effort);
+    AppendPart(text.size(), out);
+    return;
+  }
   const size_t from = out->size();
-  const size_t room_bytes =
-      std::max(ZSTD_compressBound(text.size()), size_t{LZ4_COMPRESSBOUND(text.size())});
-  out->resize_and_overwrite(from + room_bytes, [&](char* begin, size_t /*size*/) {
-    const size_t bytes = is_lz4 ? static_cast<size_t>(LZ4_compress_default(
-                                      text.data(), begin + from, static_cast<int>(text.size()),
-                                      static_cast<int>(room_bytes)))
-                                : ZSTD_compress2(ContextFor(dictionary, effort), begin + from,
-                                                 room_bytes, text.data(), text.size());
-    TORC_CHECK(bytes > 0 && bytes <= room_bytes, "there is room for any text");
-    return from + bytes;
-  });
+  const int room_bytes = LZ4_compressBound(static_cast<int>(text.size()));
+  out->resize_and_overwrite(
+      from + static_cast<size_t>(room_bytes), [&](char* begin, size_t /*size*/) {
+        const int bytes = LZ4_compress_default(text.data(), begin + from,
+                                               static_cast<int>(text.size()), room_bytes);
+        TORC_CHECK(bytes > 0, "there is room for any text");
+        return from + static_cast<size_t>(bytes);
+      });
 }
 
 [[gnu::noinline]] void TextPacker::Unpack(std::string_view packed, DictionaryId dictionary,

@@ -34,7 +34,7 @@ class TextPacker {
   // A dictionary's tables take 2 ms to build. Whoever needs them does that, unless another thread has run this.
   // Returns nothing if they have been asked for already.
   std::function<void()> BuilderOfTables(DictionaryId dictionary, PackingEffort effort);
-  bool HasTables(DictionaryId dictionary, PackingEffort effort) const;
+  bool HasTables(DictionaryId dictionary, PackingEffort effort);
 
   // Lets go of dictionaries that are retired.
   void DropRetired();
@@ -57,7 +57,7 @@ class TextPacker {
   using Held = std::vector<std::shared_ptr<HeldTables>>;
 
   ZSTD_CCtx_s* ContextFor(DictionaryId dictionary, PackingEffort effort);
-  Held::const_iterator Find(DictionaryId dictionary, PackingEffort effort) const;
+  Held::iterator Find(DictionaryId dictionary, PackingEffort effort);
   std::shared_ptr<HeldTables> Hold(DictionaryId dictionary, PackingEffort effort);
 
   Held held_;              // the most recently used is last
