@@ -68,8 +68,8 @@ TORC_VECTORISED uint64_t CountOnesInBytes(std::string_view bytes) {
   return count;
 }
 
-// How many bytes at the beginning are `skipped`, in whole blocks.
-TORC_VECTORISED size_t SkipEqualBlocks(std::string_view bytes, uint64_t skipped) {
+// How many bytes at the beginning are `skipped`, in whole words.
+TORC_VECTORISED size_t SkipEqualWords(std::string_view bytes, uint64_t skipped) {
   size_t at = 0;
   for (BitLanes block[4]; at + sizeof(block) <= bytes.size(); at += sizeof(block)) {
     BitLanes other = {};
@@ -79,6 +79,7 @@ TORC_VECTORISED size_t SkipEqualBlocks(std::string_view bytes, uint64_t skipped)
     }
     if ((other[0] | other[1] | other[2] | other[3]) != 0) break;
   }
+  while (at + 8 <= bytes.size() && LoadLe<uint64_t>(bytes.data() + at) == skipped) at += 8;
   return at;
 }
 
@@ -174,15 +175,9 @@ std::optional<uint64_t> FindBit(std::string_view bytes, bool value, uint64_t fir
     if (BitAt(bytes, first) == value) return first;
   }
   if (first > last) return std::nullopt;
-  first += 8 * SkipEqualBlocks(bytes.substr(first / 8, (last + 1 - first) / 8), skipped_word);
-  while (first <= last) {
-    if (first % 8 == 0 && last - first >= 63 &&
-        LoadLe<uint64_t>(bytes.data() + first / 8) == skipped_word) {
-      first += 64;
-      continue;
-    }
+  first += 8 * SkipEqualWords(bytes.substr(first / 8, (last + 1 - first) / 8), skipped_word);
+  for (; first <= last; ++first) {
     if (BitAt(bytes, first) == value) return first;
-    ++first;
   }
   return std::nullopt;
 }
