@@ -15,12 +15,11 @@ import argparse
 import dataclasses
 import fnmatch
 import json
-import os
 import re
 import sys
 from collections.abc import Iterator
 
-from suite.process import Failure, note, version_of
+from suite.process import Failure, note, program, version_of
 from sweeping import report, ways
 from sweeping.catalog import Catalog
 from sweeping.setups import CLUSTERS, OURS, THREADS, Launcher, Target
@@ -31,9 +30,6 @@ TURN_MS_CLUSTER = 25
 
 
 def parse_options() -> argparse.Namespace:
-    def program(path: str) -> str:
-        return os.path.abspath(path) if os.sep in path else path
-
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("server", type=program)
     parser.add_argument("--peers", nargs="+", type=program, default=[], help="without any, only absolute costs are printed")

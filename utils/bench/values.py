@@ -10,13 +10,11 @@ documents as strings. Every server has one worker thread. The exit status is 1 i
 """
 import argparse
 import contextlib
-import ctypes
 import itertools
 import json
 import os
 import pathlib
 import random
-import shutil
 import statistics
 import sys
 import time
@@ -24,7 +22,8 @@ from collections.abc import Iterator
 from typing import Any, NamedTuple
 
 from cluster_footprint import resident_mb
-from suite.process import REDIS_STYLE, WITHOUT_SPINNING, Failure, Server, in_turn
+from suite.cpu_time import process_cpu_ns
+from suite.process import REDIS_STYLE, WITHOUT_SPINNING, Failure, Server, in_turn, program
 from traces import MB, memcached
 from waiting import until
 
@@ -238,14 +237,6 @@ class SetApplication(Application):
                 raise Failure(f"a SET was refused: {reply!r}")
 
 
-def process_cpu_ns(pid: int) -> int:
-    """Unlike `threads_cpu_ns`, it includes threads that have ended, as one that trains a dictionary may."""
-    clock = ctypes.c_int()
-    if ctypes.CDLL(None).clock_getcpuclockid(pid, ctypes.byref(clock)) != 0:
-        raise Failure(f"process {pid} has no CPU clock")
-    return time.clock_gettime_ns(clock.value)
-
-
 class Cache:
     """A server under the Zipf load. Every cache gets the same reads."""
 
@@ -314,12 +305,6 @@ def measure_hits(options: argparse.Namespace) -> None:
                    *(f"CPU ns, pipeline {depth}" for depth in options.pipelines))
         for name, cache in caches.items():
             print_row(name, *cache.cells(), *(f"{ns[name]:,.0f} ({ns[name] / ns[WITHOUT_PACKING]:.2f})" for ns in costs))
-
-
-def program(name: str) -> str:
-    if (path := shutil.which(name)) is None:
-        raise argparse.ArgumentTypeError(f"{name} is not there")
-    return os.path.abspath(path)
 
 
 def parsed_options() -> argparse.Namespace:

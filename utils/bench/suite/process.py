@@ -1,9 +1,11 @@
 """Servers under measurement and the load generator: started on free ports, pinned, ended by pid."""
 
+import argparse
 import ctypes
 import json
 import os
 import shlex
+import shutil
 import signal
 import socket
 import subprocess
@@ -25,6 +27,13 @@ PR_SET_PDEATHSIG = 1
 
 class Failure(Exception):
     """The measurement cannot be made; the message says why."""
+
+
+def program(name: str) -> str:
+    """For argparse: the full path of a program."""
+    if (path := shutil.which(name)) is None:
+        raise argparse.ArgumentTypeError(f"{name} is not there")
+    return os.path.abspath(path)
 
 
 def _prepare_child(core, priority):

@@ -11,6 +11,7 @@ from cluster_under_test import Client
 from drop_in import CACHE, ONE, wait_for
 from free_ports import free_port
 from standalone_cluster import StandaloneCluster
+from suite.cpu_time import process_cpu_ns
 from suite.process import REDIS_STYLE, Server
 from suite.tls import make_certificate
 
@@ -46,7 +47,7 @@ class Target:
         end = time.monotonic() + REST_WAIT_S
         while any(_is_running(pid, task) for pid, task in self._tasks()) and time.monotonic() < end:
             time.sleep(0.0001)  # one step of a bounded poll
-        return sum(map(_process_cpu_ns, self.pids))
+        return sum(map(process_cpu_ns, self.pids))
 
     def pin(self, cores: set[int]) -> None:
         for _, task in self._tasks():
@@ -54,11 +55,6 @@ class Target:
 
     def _tasks(self) -> list[tuple[int, int]]:
         return [(pid, int(task)) for pid in self.pids for task in os.listdir(f"/proc/{pid}/task")]
-
-
-def _process_cpu_ns(pid: int) -> int:
-    """By the clock that clock_getcpuclockid() names. It includes threads that have ended: Redis starts one for each VSIM."""
-    return time.clock_gettime_ns(~pid << 3 | 2)
 
 
 def _is_running(pid: int, task: int) -> bool:
