@@ -110,9 +110,10 @@ class WantedKeys {
     const size_t limit_bytes = services_.eviction->budget().limit_bytes();
     uint64_t bytes = 0;
     ForEachNamedKey(services_, session, command, argv, [&](const NamedKey& named) {
+      // What is read ahead is in memory twice for a moment: as rows, and as keys.
       const bool comes_singly = RunsOtherCommands(command) || named.need == ValueNeed::kOverwrite;
       if (comes_singly && limit_bytes != 0 &&
-          std::exchange(bytes, bytes + named.LikelyBytes()) > limit_bytes / 4)
+          std::exchange(bytes, bytes + named.LikelyBytes()) > limit_bytes / 8)
         return;
       ColdReads& reads = named.tier->reads();
       const ColdReads::Need need =
