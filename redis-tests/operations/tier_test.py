@@ -252,13 +252,23 @@ class Tier(LinkedCase):
                 self.assertGreater((len(KEYS) - len(wrong_keys(link, KEYS, SIZE))) * SIZE, limit)
                 self.cluster.stop()
 
+    def test_nobody_waits_for_a_leader_whose_many_keys_are_all_in_memory(self):
+        limit = 30 << 20
+        link = self.start("maxdisk 1gb", "maxmemory-policy allkeys-lru")
+        fill(link, KEYS, SIZE)
+        link.call("MSET", *(word for number in range(5000) for word in (f"{{hot}}{number}", 1)))
+        self.nodes[1].call("CONFIG", "SET", "maxdisk", limit)
+        self.until(lambda: self.figure(self.nodes[1], "tier_used_bytes") < 1.1 * limit, 60)
+        self.assertGreater(self.figure(self.nodes[1], "tier_used_bytes"), 0.8 * limit)
+
     def overfill(self, *lines):
         limit = 70 << 20
         link = self.start(f"maxdisk {limit}", "maxmemory-policy allkeys-lru", *lines)
         keys = range(2 * len(KEYS))
         fill(link, keys, SIZE)
         # All nodes have the same keys, but not equally many of them in memory. The fullest disk decides how many stay.
-        self.until(lambda: 0.8 * limit < max(self.figure(node, "tier_used_bytes") for node in self.nodes) < 1.1 * limit)
+        self.until(lambda: max(self.figure(node, "tier_used_bytes") for node in self.nodes) < 1.1 * limit)
+        self.assertGreater(max(self.figure(node, "tier_used_bytes") for node in self.nodes), 0.8 * limit)
         self.until(lambda: min(self.figure(node, "evicted_keys") for node in self.nodes) > 100)
         self.assertLess(len(wrong_keys(link, keys[-500:], SIZE)), 50)
 

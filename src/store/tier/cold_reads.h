@@ -28,6 +28,7 @@
 #include "store/database.h"
 #include "store/tier/cold_job.h"
 #include "store/tier/cold_windows.h"
+#include "store/tier/eviction_patience.h"
 #include "store/tier/read_sample.h"
 
 namespace torc {
@@ -118,7 +119,8 @@ class ColdReads {
   PartitionTable* TableAt(const ColdPlace& place) const;
   void Age();
   void StartExpiry(DbIndex db, PartitionId partition);
-  bool LeavesEvictionToOthers() const;
+  bool IsTurnOfOthers() const;
+  bool LeavesEvictionToOthers();
   // Whether cold keys of the table must go: for the disk's sake, or for what an index keeps of them.
   bool NeedsRoom(const PartitionTable& table) const;
 
@@ -155,7 +157,8 @@ class ColdReads {
   size_t next_table_ = 0;  // where the search for due tables goes on
   bool expires_ = false;
   bool is_evicting_ = false;
-  int owed_victims_ = 0;  // to EvictForMemory
+  EvictionPatience patience_;  // since it was last this shard's turn
+  int owed_victims_ = 0;       // to EvictForMemory
   bool evicted_none_ = false;
   int vain_job_count_ = 0;         // of evictions in a row, while there are pools
   bool finds_no_victims_ = false;  // they were so many that writes are refused

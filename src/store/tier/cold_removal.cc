@@ -166,7 +166,7 @@ void ColdReads::FinishExpiry(ColdJob* job) {
 // Most of a node's disk holds copies, which only their leaders evict. A full node asks them to
 // (Tier::set_ration_bytes). The leaders of the largest partitions go first, and all stay level.
 // Of strong and available keys, the kind that takes more of the disk goes.
-bool ColdReads::LeavesEvictionToOthers() const {
+bool ColdReads::IsTurnOfOthers() const {
   if (owed_victims_ == 0 && eviction_->MayEvictAny() &&
       tier_->is_of_available() != tier_->shared().is_mostly_available())
     return true;
@@ -180,6 +180,16 @@ bool ColdReads::LeavesEvictionToOthers() const {
   const size_t theirs =
       KeysPerPartition(*copies, [&](PartitionId each) { return copies != &own || !is_led(each); });
   return KeysPerPartition(own, is_led) < theirs - theirs / 32;
+}
+
+bool ColdReads::LeavesEvictionToOthers() {
+  if (!IsTurnOfOthers()) {
+    patience_ = {};
+    return false;
+  }
+  const Tier& tier = tier_->shared();
+  const bool is_overdue = tier.is_above_ration() || tier.excess_bytes() > tier.limit_bytes() / 16;
+  return !is_overdue || !patience_.HasEnded(tier.cold_bytes(), tier_->keyspace().now());
 }
 
 bool ColdReads::NeedsRoom(const PartitionTable& table) const {

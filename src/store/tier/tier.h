@@ -109,7 +109,8 @@ class Tier {
   // Cold keys are evicted down to this too, for the sake of a node that has their copies. It refuses
   // no write.
   void set_ration_bytes(uint64_t bytes) { ration_bytes_ = bytes; }
-  bool needs_eviction() const { return excess_bytes() > 0 || cold_bytes() > ration_bytes_; }
+  bool is_above_ration() const { return cold_bytes() > ration_bytes_; }
+  bool needs_eviction() const { return excess_bytes() > 0 || is_above_ration(); }
   // The share of cold_bytes that available keys have, as far as they may be evicted.
   void AddAvailableBytes(uint64_t bytes) { available_bytes_ += bytes; }  // modulo 2^64
   bool is_mostly_available() const { return available_bytes_ > cold_bytes() / 2; }

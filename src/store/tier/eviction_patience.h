@@ -1,0 +1,35 @@
+#pragma once
+
+// EvictionPatience: how long a leader leaves a full disk to the leaders of larger partitions. Those may
+// have nothing to evict: their keys are in their memory, or the policy spares them.
+
+#include <cstdint>
+
+#include "base/ids.h"
+
+namespace torc {
+
+class EvictionPatience {
+ public:
+  static constexpr int64_t kPatienceMs = 3000;
+
+  // Call it some times a second while the disk is too full. True for good once it has not shrunk for long.
+  bool HasEnded(uint64_t cold_bytes, UnixMs now) {
+    const bool has_shrunk = cold_bytes < first_bytes_ - first_bytes_ / 128;
+    if (has_shrunk || now > last_at_ + kPatienceMs) {
+      first_bytes_ = cold_bytes;
+      first_at_ = now;
+    }
+    last_at_ = now;
+    has_ended_ |= now >= first_at_ + kPatienceMs;
+    return has_ended_;
+  }
+
+ private:
+  uint64_t first_bytes_ = UINT64_MAX;
+  UnixMs first_at_;
+  UnixMs last_at_;
+  bool has_ended_ = false;
+};
+
+}  // namespace torc

@@ -1,0 +1,28 @@
+#include "store/tier/eviction_patience.h"
+
+#include <doctest/doctest.h>
+
+namespace torc {
+namespace {
+
+constexpr int64_t kPatienceMs = EvictionPatience::kPatienceMs;
+
+TEST_CASE("patience lasts while the disk shrinks, and ends for good when it does not") {
+  EvictionPatience patience;
+  UnixMs now(1);
+  uint64_t bytes = 1'000'000;
+  for (int i = 0; i < 10; ++i)
+    CHECK(!patience.HasEnded(bytes -= 10'000, now = now + kPatienceMs / 2));
+  CHECK(!patience.HasEnded(bytes - 1, now = now + kPatienceMs / 2));
+  CHECK(patience.HasEnded(bytes - 2, now = now + kPatienceMs / 2));
+  CHECK(patience.HasEnded(bytes / 2, now + 10 * kPatienceMs));
+}
+
+TEST_CASE("a disk that is too full only now and then tries nobody's patience") {
+  EvictionPatience patience;
+  for (int64_t i = 1; i <= 10; ++i)
+    CHECK(!patience.HasEnded(1'000'000, UnixMs(2 * i * kPatienceMs)));
+}
+
+}  // namespace
+}  // namespace torc
