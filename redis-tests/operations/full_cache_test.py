@@ -122,6 +122,18 @@ class Full(cache_case.CacheTest):
             self.assertEqual(replies, ["OK", "OOM", "b'1'", "OK", "OOM", "EXECABORT", "0"])
             self.assertLess(int(node.figures("INFO", "memory")["used_memory_peak"]), LIMIT)
 
+    def test_the_leader_of_many_keys_without_a_ttl_still_caches_its_share(self):
+        self.begin("cluster-durability none", policy="volatile-lru")
+        pipelines = Pipelines(self.cluster)
+        self.addCleanup(pipelines.close)
+        value, kept_count = os.urandom(VALUE_BYTES), LIMIT // 3 // VALUE_BYTES
+        writes = [("SET", f"{{queue}}{number}", value) for number in range(kept_count)]
+        writes += [("SET", f"key:{number}", value, "EX", 1000) for number in range(2 * LIMIT // VALUE_BYTES)]
+        for first in range(0, len(writes), 20):
+            self.assertEqual(set(pipelines.call(writes[first:first + 20])), {"OK"})
+        cached = [len(node.call("KEYS", "key:*")) for node in self.nodes]
+        self.assertGreater(min(cached), max(cached) / 2)
+
     def test_writes_are_refused_when_nothing_may_be_evicted(self):
         self.begin("cluster-durability none", policy="volatile-lru")
         self.assertEqual(self.write(1.3), {"OK", "OOM"})

@@ -94,6 +94,11 @@ double PoolLimits::WeightOf(PoolId pool, const PoolUsage& usage) const {
 size_t PoolLimits::WeightOf(const PartitionTable& table) const {
   const KeyspacePools& pools = keyspace_->pools();
   const size_t all_bytes = table.data_bytes() - table.outsized_bytes;
+  if (!pools.active() && ScopeOf(*policy_) == KeyScope::kVolatile && !table.empty()) {
+    return static_cast<size_t>(static_cast<double>(all_bytes) *
+                               static_cast<double>(table.expiry_count) /
+                               static_cast<double>(table.size()));
+  }
   if (!pools.active() || table.census == nullptr || table.census->layout != pools.table().layout())
     return all_bytes;
   // The census may be incomplete, and keys that it lacks count in full.
