@@ -4,6 +4,7 @@
 // (driver_process.h). All that happens is an event in one queue, so a seed gives one trace.
 
 #include <cstdint>
+#include <cstdlib>
 #include <functional>
 #include <map>
 #include <memory>
@@ -58,7 +59,7 @@ struct DriverMachine {
 class DriverWorld {
  public:
   explicit DriverWorld(uint64_t seed) : rng(seed) {
-    packs_values = seed % 11 == 5;
+    packs_values = seed % 11 == 5 || std::getenv("TORC_SIM_PACKED") != nullptr;
     options.live.compare_interval_s = seed % 13 == 0 ? 1 : 0;
   }
 
