@@ -123,7 +123,7 @@ HealthWatch::Unready HealthWatch::unready() const {
 
 bool HealthWatch::MayBeFenced(NodeId node) const {
   if (const NodeReport* const report = ReportOf(node)) return report->is_fenced;
-  return condition_.on_quorum_loss != OnQuorumLoss::kWait && !condition_.has_former_peer;
+  return condition_.on_quorum_loss != OnQuorumLoss::kWait;
 }
 
 void HealthWatch::Look(const Known& known, MonoUs now) {
@@ -366,9 +366,7 @@ std::optional<MonoUs> HealthWatch::LastTouch(const NodeReport& own, MonoUs now) 
 
 void HealthWatch::KeepInTouch(const NodeReport& own, MonoUs now) {
   const bool heals = condition_.on_quorum_loss != OnQuorumLoss::kWait;
-  // During an upgrade the peers may be unable to answer, and no healing takes place.
-  const bool is_trusted = condition_.has_former_peer && IsServed(kTopologyGroup);
-  const std::optional<MonoUs> last = is_trusted ? now : LastTouch(own, now);
+  const std::optional<MonoUs> last = LastTouch(own, now);
   if (!touched_at_.has_value() || !heals) touched_at_ = now;
   touched_at_ = std::max(touched_at_, last);
   const bool is_in_touch = last.has_value() && now < *touched_at_ + kUnheardUs;

@@ -3,7 +3,7 @@
 // HealthWatch: the single place that judges a cluster's health. Each node reports the groups that
 // it leads with a quorum; a group that no live node reports is down. So health is proved, not
 // assumed: an announced leader that cannot serve does not count. The one exception is a node that
-// has sent no report (earlier releases never do): it is assumed to lead what it has announced.
+// has sent no report: it is assumed to lead what it has announced.
 
 #include <cstdint>
 #include <optional>
@@ -29,7 +29,6 @@ struct NodeCondition {
   OnQuorumLoss on_quorum_loss = OnQuorumLoss::kWait;
   int64_t heal_after_us = 30'000'000;
   KeeperOptions keeper{};
-  bool has_former_peer = false;  // it is connected to a member whose release sends no reports
   std::optional<ReportedLoad> load{};
   uint8_t store_troubles = 0;
   bool has_available_keys = false;

@@ -223,10 +223,8 @@ void AddRecovery(const Node& node, ClusterHealth* health) {
   if (health->slots_down == 0 && node.health().Of(kTopologyGroup) != GroupHealth::kDown) return;
   const RecoveryPlan plan = PlanRecovery(node.view(), node.health());
   if (!plan.silent.empty()) {
-    health->recovery =
-        "These nodes run, and have not said what copies they have: " +
-        NodeLabels(node, plan.silent) +
-        ".\nAsk again in a moment. If they run an earlier release, upgrade them first.\n";
+    health->recovery = "These nodes run, and have not said what copies they have: " +
+                       NodeLabels(node, plan.silent) + ".\nAsk again in a moment.\n";
     return;
   }
   if (plan.steps.empty() || !plan.is_complete) {

@@ -391,7 +391,7 @@ void Consensus::OnPeerReset(NodeId peer) {
   DriveShards(Shards::kAll);
   drivers_.UpdatePeers();
   mover_->sender().PeerReset(peer);
-  mover_->memory().NoteGone(peer, context_.Mono());
+  mover_->memory().NoteGone(peer);
   call_post_.PeerReset(peer);
   context_.node->PeerReset(peer, context_.Now());
 }

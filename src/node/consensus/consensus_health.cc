@@ -26,10 +26,6 @@ Ailment Consensus::OwnAilment(MonoUs now) const {
 }
 
 NodeCondition Consensus::PresentCondition(MonoUs now) const {
-  const auto is_of_former_release = [this](const auto& member) {
-    return context_.bus->Connected(member.first) &&
-           !context_.bus->PeerClusterId(member.first).has_value();
-  };
   const LiveSettings& settings = context_.settings;
   return {.ailment = OwnAilment(now),
           .may_serve = clocks_.is_set(),
@@ -39,8 +35,6 @@ NodeCondition Consensus::PresentCondition(MonoUs now) const {
           .heal_after_us = HealAfterS(settings.cluster) * 1'000'000,
           .keeper = {.replace_after_us = settings.cluster.replace_after_s * 1'000'000,
                      .evicts = settings.may_evict && settings.memory_limit_bytes != 0},
-          .has_former_peer =
-              std::ranges::any_of(context_.node->topology().nodes(), is_of_former_release),
           .load = load_.summary(),
           .store_troubles = context_.shared_state->store_troubles,
           .has_available_keys = context_.available->size_bytes() > 0};

@@ -83,7 +83,7 @@ void LoadDriver::Look(GossipNow now) {
   view_.busiest_percent = BusiestPercent(survey.loads);
   AdviseOnScale(survey, now.mono);
   Balance(survey, now);
-  if (!survey.has_former && !survey.has_refusal) BalanceThreads();
+  if (!survey.has_silent && !survey.has_refusal) BalanceThreads();
   details_.clear();
 }
 
@@ -111,7 +111,7 @@ LoadDriver::Survey LoadDriver::TakeSurvey() const {
         member.status != NodeStatus::kActive || NodeMetadataOf(node.topology(), id).rests;
     const NodeReport* const report = node.health().ReportOf(id);
     if (report == nullptr || !report->load.has_value()) {
-      survey.has_former |= node.health().Of(id) != NodeHealth::kGone;
+      survey.has_silent |= node.health().Of(id) != NodeHealth::kGone;
       continue;
     }
     survey.loads.push_back(*report->load);
@@ -140,7 +140,7 @@ void LoadDriver::AdviseOnScale(const Survey& survey, MonoUs now) {
   Phase phase = Phase::kSettled;
   if (survey.is_changing || std::ranges::any_of(survey.loads, &ReportedLoad::is_moving))
     phase = Phase::kChanging;
-  if (survey.is_degraded || survey.has_former) phase = Phase::kDegraded;
+  if (survey.is_degraded || survey.has_silent) phase = Phase::kDegraded;
   advisor_.Look({survey.loads, survey.staying_count, node.topology().copies(), phase},
                 context_->settings.cluster.scale, now);
   const ScaleAdvisor::Target& target = advisor_.target();
@@ -153,18 +153,17 @@ void LoadDriver::AdviseOnScale(const Survey& survey, MonoUs now) {
 
 void LoadDriver::Balance(const Survey& survey, GossipNow now) {
   Node& node = *context_->node;
-  const bool is_off = survey.has_former || survey.has_refusal;
+  const bool is_off = survey.has_silent || survey.has_refusal;
   const bool waits = survey.is_degraded || survey.is_changing;
   view_.balance = is_off ? "off" : waits ? "waiting" : "on";
   off_looks_ = is_off ? std::min(off_looks_ + 1, kOffLooksMin) : 0;
   const Replica* const replica = node.groups().Find(kTopologyGroup);
   if (replica == nullptr || !replica->Established() || node.view().placement() == nullptr) return;
-  // An earlier release would not become ready beside a placement that it would not have planned.
   if (off_looks_ == kOffLooksMin && IsBalancedByLoad(node.topology())) {
     Log(LogLevel::kNotice,
         "Cluster: balancing by load is off, because a node %s: leads are spread "
         "evenly again",
-        survey.has_refusal ? "has cluster-balance no" : "runs an earlier release");
+        survey.has_refusal ? "has cluster-balance no" : "reports no load");
     node.Request(EndBalanceByLoad(), now, Node::Delivery::kAsLeader);
   }
   if (is_off || waits || !(balancer_.is_engaged(now.mono) || MayBeUneven(survey))) return;

@@ -40,7 +40,7 @@ class LoadDriver {
     size_t not_full_count = 0;  // witnesses and readers, which count for nothing else here
     bool is_degraded = false;   // a node or a copy is missing
     bool is_changing = false;   // a node joins, drains, rests or catches up
-    bool has_former = false;    // a live node reports no load
+    bool has_silent = false;    // a live node reports no load
     bool has_refusal = false;   // a node has cluster-balance no
   };
 

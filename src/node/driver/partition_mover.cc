@@ -55,7 +55,6 @@ PartitionMover::PartitionMover(DriverContext* context, LogCompactor* compactor,
       .trackers = context_->trackers,
       .tell = [this](ToShard message) { context_->Tell(std::move(message)); },
       .waiting_bytes = [this](NodeId to) { return context_->bus->WaitingBytes(to); },
-      .takes_streams = [this](NodeId to) { return memory_->TakesStreams(to, context_->Mono()); },
       .send =
           [this](NodeId to, std::string_view payload) {
             context_->bus->Send(to, context_->node->AddressOf(to).value_or(NodeAddress()),

@@ -62,9 +62,9 @@ void ShardInbox::Work() {
 bool ShardInbox::MustWait(const ToShard& message) const {
   if (awaits_seed_ || (parts_.applier->has_waiting() && parts_.applier->HoldsUp(message)))
     return true;
-  const bool moves =
-      message.kind == ToShard::Kind::kSave || message.kind == ToShard::Kind::kSaveSome ||
-      message.kind == ToShard::Kind::kPause || message.kind == ToShard::Kind::kFollow;
+  const bool moves = message.kind == ToShard::Kind::kSaveSome ||
+                     message.kind == ToShard::Kind::kPause ||
+                     message.kind == ToShard::Kind::kFollow;
   return moves && state_->GroupOf(message.partition).leading &&
          state_->keyspace().locks().locks_keys();
 }
@@ -115,7 +115,6 @@ void ShardInbox::Handle(ToShard& message) {
     case ToShard::Kind::kReadsDone:
       return group.tail.ReleaseReads(message.number,
                                      [this](GroupWait wait) { state_->replies.Met(wait); });
-    case ToShard::Kind::kSave:
     case ToShard::Kind::kSaveSome:
     case ToShard::Kind::kSaveNoMore:
       return state_->saver.Handle(message, group.units, state_->parts.options->eviction.policy);

@@ -96,20 +96,8 @@ void MemoryKeeper::NoteHeard(NodeId node) {
   if (peer.was_reset) parts_.send(node, EncodeHoldQuestion());
 }
 
-// It may come back with an earlier release, so its greeting lasts only until it can have renewed it.
-void MemoryKeeper::NoteGone(NodeId node, MonoUs now) {
-  constexpr int64_t kRenewalUs = 2'000'000;
-  Peer& peer = peers_[node];
-  peer = {.was_reset = true, .streams_until = std::min(peer.streams_until, now + kRenewalUs)};
-}
-
 void MemoryKeeper::Greet(NodeId node) const {
   parts_.send(node, EncodeHold(false));
-}
-
-bool MemoryKeeper::TakesStreams(NodeId node, MonoUs now) const {
-  const auto peer = peers_.find(node);
-  return peer != peers_.end() && now < peer->second.streams_until;
 }
 
 void MemoryKeeper::OnRoom(NodeId from, int64_t room_bytes) {
@@ -129,7 +117,6 @@ void MemoryKeeper::OnRoom(NodeId from, int64_t room_bytes) {
 }
 
 void MemoryKeeper::OnHold(NodeId from, bool holds, MonoUs now) {
-  peers_[from].streams_until = MonoUs(INT64_MAX);
   peers_[from].holds_until = holds ? now + kSilenceUs : MonoUs(INT64_MIN);
   SetWindow(now);
 }

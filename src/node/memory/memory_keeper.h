@@ -60,8 +60,8 @@ class MemoryKeeper {
   // Records messages that are about to be sent to the shard.
   void NotePosted(size_t shard, std::span<const ToShard> messages);
   void NoteHeard(NodeId node);
-  void NoteGone(NodeId node, MonoUs now);
-  // Earlier releases never send hold messages, so one tells the peer that this release is newer.
+  void NoteGone(NodeId node) { peers_[node] = {.was_reset = true}; }
+  // A node of 0.2.0 sends snapshots in stretches only to peers that have sent it a hold message.
   void Greet(NodeId node) const;
   // A partition is sent or received.
   void NoteMove(MonoUs now);
@@ -69,8 +69,6 @@ class MemoryKeeper {
   // Whether further snapshots must wait, because memory is short and the shards have not taken the earlier
   // ones. Until they do, the old copies are not freed either.
   bool HoldsBackSnapshots() const;
-  // Whether that node's release accepts a snapshot whose length is not known yet.
-  bool TakesStreams(NodeId node, MonoUs now) const;
 
   // Handle the reports of a node that has copies of partitions led here.
   void OnRoom(NodeId from, int64_t room_bytes);
@@ -98,7 +96,6 @@ class MemoryKeeper {
     bool is_heard = false;  // since the last look
     bool is_greeted = false;
     bool was_reset = false;
-    MonoUs streams_until{INT64_MIN};
     MonoUs heard_at{INT64_MIN / 2};
     MonoUs holds_until{INT64_MIN};
   };

@@ -63,19 +63,20 @@ enum class DamagedKeys : bool { kRefuse, kLeaveOut };
 
 struct ToShard {
   enum class Kind : uint8_t {
-    kApply,       // unit: a committed unit, or a part of one; index
-    kClear,       // drop the partition's data
-    kInstall,     // loaded: replaces the partition's data; null: leaves it empty
-    kLead,        // term
-    kPause,       // term; number: counts the partition's pauses
-    kResume,      // the leadership transfer was aborted
-    kFollow,      //
-    kUndoAfter,   // number: undo the uncommitted units after it
-    kCommitted,   // number; index: of that unit in the log
-    kKeptByAll,   // number: all copies have the units up to it
-    kReadsDone,   // number: reads up to it may be answered
-    kSave,        // number: identifies the request; take a snapshot of the partition now
-    kSaveSome,    // like kSave, but in stretches; repeating the number asks for the next stretch
+    kApply,      // unit: a committed unit, or a part of one; index
+    kClear,      // drop the partition's data
+    kInstall,    // loaded: replaces the partition's data; null: leaves it empty
+    kLead,       // term
+    kPause,      // term; number: counts the partition's pauses
+    kResume,     // the leadership transfer was aborted
+    kFollow,     //
+    kUndoAfter,  // number: undo the uncommitted units after it
+    kCommitted,  // number; index: of that unit in the log
+    kKeptByAll,  // number: all copies have the units up to it
+    kReadsDone,  // number: reads up to it may be answered
+    // Take a snapshot of the partition now, and send its first stretch. number: identifies the request;
+    // repeating it asks for the next stretch.
+    kSaveSome,
     kSaveNoMore,  // number
     kCheckpoint,  // payloads[0]: path; write a checkpoint of all partitions there
     kMessage,     // payloads: a channel, and a message from another node; number: 1 if sharded
@@ -97,7 +98,7 @@ struct ToShard {
     kLogged,  // number: likewise; unit, index: an entry that may be committed at any moment
   };
   Kind kind{};
-  bool with_open_unit = false;  // kSave, kSaveSome: also the parts of a unit that is not complete
+  bool with_open_unit = false;  // kSaveSome: also the parts of a unit that is not complete
   PartitionId partition{};
   // kUndoAfter: so many entries of the oldest unit are committed. They become an open unit.
   uint32_t committed_parts = 0;

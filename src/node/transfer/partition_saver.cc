@@ -65,10 +65,9 @@ struct PartitionSaver::Save {
   Buffer head;  // of the RDB file, which follows the open unit
   // The remaining databases, each with the keys that the walk must skip.
   std::map<DbIndex, std::set<std::string, std::less<>>> left;
-  uint64_t hash = 0;     // in the first remaining database, all keys below this hash are saved
-  Buffer made;           // bytes yet to be copied into the state's last piece
-  bool is_made = false;  // all records have been produced
-  bool in_stretches = false;
+  uint64_t hash = 0;         // in the first remaining database, all keys below this hash are saved
+  Buffer made;               // bytes yet to be copied into the state's last piece
+  bool is_made = false;      // all records have been produced
   bool waits = false;        // paused until the next stretch is requested
   bool awaits_rows = false;  // of the disk tier
 };
@@ -111,7 +110,6 @@ void PartitionSaver::Begin(const ToShard& message, const UnitAssembly& units,
   const UnitNumber number = last_number_ = message.number;
   Save& save =
       *saves_.emplace_back(std::make_unique<Save>(served_, partition, number, AccessOf(policy)));
-  save.in_stretches = message.kind == ToShard::Kind::kSaveSome;
   WriteRdbHeader({}, {}, &save.head);
   RdbWriter writer(&save.head, {.compress = false});
   for (const Keyspace* keyspace : {served_, copies_}) {
@@ -250,8 +248,7 @@ void PartitionSaver::Step() {
   Save& save = **oldest;
   save.made.empty() ? Make(&save) : Copy(&save);
   if (!save.made.empty()) return;
-  save.waits = !save.is_made && save.in_stretches && save.state != nullptr &&
-               save.state->size_bytes >= kStretchBytes;
+  save.waits = !save.is_made && save.state != nullptr && save.state->size_bytes >= kStretchBytes;
   if (!save.is_made && !save.waits) return;
   if (save.waits) save.state->has_more = true;
   post_->Send({.kind = ToConsensus::Kind::kSaved,

@@ -27,7 +27,7 @@ class PartitionSaver {
   PartitionSaver(const PartitionSaver&) = delete;
   PartitionSaver& operator=(const PartitionSaver&) = delete;
 
-  // Handles a kSave, kSaveSome or kSaveNoMore. A new number starts a save as of now, and sends
+  // Handles a kSaveSome or kSaveNoMore. A new number starts a save as of now, and sends
   // kSaveBegan. Each request for data gets one kSaved. `units` is the partition's: whoever changes
   // its open unit calls GiveUp.
   void Handle(const ToShard& message, const UnitAssembly& units, EvictionPolicy policy);

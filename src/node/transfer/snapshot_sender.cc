@@ -143,8 +143,7 @@ void SnapshotSender::BeginNext(const Limits& limits) {
     if (job.phase == Phase::kFailed) continue;
     job.number = ++saves_;
     if (!tracker.leading()) PlaceInCopy(tracker, &job);
-    const bool streams = parts_.takes_streams(job.send.to.node);
-    Tell(job, streams ? ToShard::Kind::kSaveSome : ToShard::Kind::kSave);
+    Tell(job, ToShard::Kind::kSaveSome);
   }
 }
 

@@ -16,7 +16,7 @@
 //
 // A new leader may have applied only some parts of a long unit. Its snapshot ends before that unit if
 // the log can supply the parts. But logs drop them, so that a large value is in memory once: then the
-// snapshot carries them. Earlier releases refuse that form.
+// snapshot carries them.
 
 #include <cstdint>
 #include <functional>
@@ -39,7 +39,6 @@ class SnapshotSender {
     std::span<ProposalTracker> trackers{};                    // by partition
     std::function<void(ToShard)> tell = {};                   // sends to the partition's shard
     std::function<size_t(NodeId)> waiting_bytes = {};         // on the connection to that node
-    std::function<bool(NodeId)> takes_streams = {};           // false: save the snapshot in one go
     std::function<void(NodeId, std::string_view)> send = {};  // the payload of a transfer frame
   };
   struct Limits {

@@ -9,6 +9,7 @@
 #include <chrono>
 #include <cstdlib>
 #include <deque>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -123,8 +124,23 @@ class FakeConsensus {
       if (message.kind == ToConsensus::Kind::kPropose) {
         pending_.push_back(std::move(message));
       } else if (message.kind == ToConsensus::Kind::kSaved) {
-        saved.push_back(std::move(message.state));
+        TakeStretch(message);
       }
+    }
+  }
+  void TakeStretch(const ToConsensus& message) {
+    const uint16_t index = message.partition.value();
+    if (message.state == nullptr) {
+      saved[index] = nullptr;
+      return;
+    }
+    for (Buffer& piece : message.state->pieces) arriving_[index].Add(std::move(piece));
+    if (message.state->has_more) {
+      primary_->Tell({.kind = ToShard::Kind::kSaveSome,
+                      .partition = message.partition,
+                      .number = message.number});
+    } else {
+      saved[index] = std::make_unique<PartitionState>(std::exchange(arriving_[index], {}));
     }
   }
   // The first `count` units are committed.
@@ -157,13 +173,14 @@ class FakeConsensus {
   MemberShard& primary() { return *primary_; }
   MemberShard& follower() { return *follower_; }
 
-  std::vector<std::unique_ptr<PartitionState>> saved;  // in the order of the requests
+  std::map<uint16_t, std::unique_ptr<PartitionState>> saved;  // by partition; null: given up
 
  private:
   static PartitionId Partition(int i) { return PartitionId(static_cast<uint16_t>(i)); }
   MemberShard* primary_;
   MemberShard* follower_;
   std::deque<ToConsensus> pending_;
+  std::map<uint16_t, PartitionState> arriving_;
   uint64_t term_ = 0;
 };
 
@@ -214,7 +231,7 @@ TEST_CASE("a deposed primary takes back what was not committed") {
 
 void SaveAll(MemberShard* member) {
   for (uint16_t i = 0; i < kPartitions; ++i) {
-    member->Tell({.kind = ToShard::Kind::kSave, .partition = PartitionId(i), .number = i + 1U});
+    member->Tell({.kind = ToShard::Kind::kSaveSome, .partition = PartitionId(i), .number = i + 1U});
   }
 }
 
@@ -385,7 +402,7 @@ TEST_CASE("a load that has time rests, and brings the same keys") {
     one.groups().upkeep().Work();
     consensus.Collect();
   }
-  for (const auto& state : consensus.saved) state->has_time = true;
+  for (const auto& [index, state] : consensus.saved) state->has_time = true;
   const auto began = std::chrono::steady_clock::now();
   InstallAll(&consensus, &two);
   CHECK(std::chrono::steady_clock::now() - began >= std::chrono::milliseconds(20));
