@@ -144,8 +144,8 @@ run_tests() {
   failed=$((failed + bad))
   ((bad > 0)) || return 0
   failures+=("tests ($preset): $(failed_tests "$log")")
-  failure_causes+=$(grep -E '^(FAIL|ERROR): |, line [0-9]+, in test_|^[A-Za-z_.]+Error\b|: (FATAL )?ERROR: |^SUMMARY: ' "$log" |
-    head -n 15 | cut -c 1-300)$'\n'
+  failure_causes+=$(grep -E '^(FAIL|ERROR): |, line [0-9]+, in test_|^[A-Za-z_.]+Error\b|: (FATAL )?ERROR: |^SUMMARY: |^DIFFERENCE at |^  (command|ours|peer): ' "$log" |
+    head -n 24 | cut -c 1-300)$'\n'
   return 1
 }
 
