@@ -290,7 +290,8 @@ DriverResult Run(uint64_t seed, Workload workload, std::optional<Ambush> only) {
   if (has_sites) workload = Workload::kForwarding;
   Simulation it(seed, [=](DriverWorld* world) {
     Choose(workload, world);
-    if (seed % 7 == 0) world->options.partitions = 1;
+    // A scheme needs a partition that moves to the node which joins.
+    if (seed % 7 == 0 && workload != Workload::kSchemes) world->options.partitions = 1;
     world->has_tier = has_tier;
     if (reads_copies) ChooseCopyReads(world);
     if (has_hot_keys) {
