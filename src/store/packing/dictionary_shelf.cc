@@ -82,7 +82,8 @@ std::shared_ptr<DictionaryShelf::Family> DictionaryShelf::FamilyOf(const Offer& 
   if (family_count_ >= kFamiliesMax) return nullptr;
   ++family_count_;
   auto family = std::make_shared<Family>(offer.scope, now_);
-  Renew(family.get());
+  // A lap has passed none of its values, unless their former family was forgotten on its way.
+  family->waits_since = retirement_count();
   return families_[offer.scope].emplace_back(std::move(family));
 }
 
@@ -90,7 +91,7 @@ void DictionaryShelf::Renew(Family* family) {
   Retire(&family->current.dictionary);
   family->is_served = false;
   family->state = Family::State::kSampling;
-  family->waits_since = retirement_count();
+  family->waits_since = ++retirement_count_;
 }
 
 DictionaryShelf::Advice DictionaryShelf::Advise(const Offer& offer) {
@@ -184,6 +185,7 @@ DictionaryShelf::Training DictionaryShelf::BeginTraining(const std::shared_ptr<F
     ++family_count_;
     scope.push_back(std::make_shared<Family>(family->scope, now_, std::move(branch.prefix),
                                              family->share * branch.share));
+    Renew(scope.back().get());
   }
   std::ranges::stable_sort(scope, std::greater(),
                            [](const auto& each) { return each->prefix.size(); });

@@ -96,6 +96,7 @@ class DictionaryShelf {
 
  private:
   std::shared_ptr<Family> FamilyOf(const Offer& offer);
+  // Its values wait for a new dictionary, and the laps that are under way have missed some of them.
   void Renew(Family* family);
   Training BeginTraining(const std::shared_ptr<Family>& family);
   void Shelve(Family* family, DictionaryRef trained, size_t dictionary_bytes);

@@ -223,6 +223,21 @@ TEST_CASE("large parts of a family get dictionaries of their own") {
   CHECK(users.id() != posts.id());
 }
 
+TEST_CASE("a part of a family that is set apart at the end of a lap is not taken for a small one") {
+  ShelfUser user;
+  user.keyspace_bytes = size_t{60} << 20;
+  const uint64_t at_begin = user.shelf.retirement_count();
+  const uint64_t trained_count = user.shelf.trained_count();
+  for (int i = 0; user.shelf.trained_count() == trained_count; ++i) {
+    REQUIRE(i < 10'000);
+    user.OfferRows(1, 1, "shop:user:");
+    user.OfferRows(2, 1, "shop:post:");
+  }
+  REQUIRE(user.Offer("shop:user:0", SampleRow(1, 0)).kind == Kind::kWait);
+  CHECK(user.shelf.EndSampling(&user, at_begin).empty());
+  CHECK(user.Offer("shop:user:0", SampleRow(1, 0)).kind == Kind::kWait);
+}
+
 TEST_CASE("a million families of one key each are one family") {
   ShelfUser user;
   user.keyspace_bytes = size_t{1} << 30;
