@@ -201,12 +201,8 @@ bool Eviction::Shed(size_t bytes) {
 }
 
 size_t Eviction::Weigh() const {
-  if (keyspace_->tier() == nullptr) {
-    const KeyspacePools& pools = keyspace_->pools();
-    if (!pools.active() || !pools.is_counted())
-      return RationedBytes() - keyspace_->usage().outsized_bytes();
+  if (keyspace_->tier() == nullptr)
     return pool_limits_.Weight() + (others_ == nullptr ? 0 : others_->bytes());
-  }
   // With a tier a shard also makes room by spilling its copies, and available keys.
   const Keyspace* const twin = keyspace_->partitions().twin();
   const size_t copy_bytes = twin == nullptr ? 0 : twin->usage().data_bytes();

@@ -183,6 +183,13 @@ size_t KeyspaceUsage::ExpiryCount(DbIndex db) const {
   return database == nullptr ? 0 : database->expiry_count + database->cold_counts.expiries;
 }
 
+size_t KeyspaceUsage::expiry_count() const {
+  size_t count = 0;
+  for (const auto& database : keyspace_->databases_)
+    count += database == nullptr ? 0 : database->expiry_count;
+  return count;
+}
+
 size_t KeyspaceUsage::key_count() const {
   size_t count = 0;
   for (const auto& database : keyspace_->databases_)

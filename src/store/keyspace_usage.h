@@ -17,7 +17,9 @@ class KeyspaceUsage {
   explicit KeyspaceUsage(Keyspace* keyspace) : keyspace_(keyspace) {}
 
   size_t ExpiryCount(DbIndex db) const;
-  size_t key_count() const;  // of all databases
+  // Of all databases, in memory.
+  size_t key_count() const;
+  size_t expiry_count() const;
   // Bytes of an entry with its value, as MEMORY USAGE counts them (the slot's share included).
   size_t EntryBytes(const Entry& entry) const;
   // The same without a boxed value.

@@ -245,6 +245,20 @@ TEST_CASE("of several shards the one with much more to give evicts") {
   f.eviction().set_peers(nullptr);
 }
 
+TEST_CASE("a shard keeps its few keys with a TTL while another has many, whatever else it holds") {
+  EvictionFixture f(EvictionPolicy::kVolatileLru);
+  FakePeers peers;
+  f.eviction().set_peers(&peers);
+  for (int i = 0; i < 1000; ++i) f.Put(i);
+  f.LimitHere();
+  peers.fattest_bytes = f.keyspace().usage().data_bytes();
+  for (int i = 1000; i < 1100; ++i)
+    REQUIRE(f.Put(i, f.clock().WallMs() + 1000) != Eviction::Outcome::kFull);
+  CHECK(f.evicted() == 0);
+  CHECK(peers.asked_bytes > 0);
+  f.eviction().set_peers(nullptr);
+}
+
 TEST_CASE("an excess of buffers costs one of several shards only a part of its keys") {
   EvictionFixture f(EvictionPolicy::kAllkeysLru);
   FakePeers peers;

@@ -4,6 +4,16 @@
 #include <array>
 
 namespace torc {
+namespace {
+
+size_t VolatileBytes(size_t key_count, size_t expiry_count, size_t bytes) {
+  const PoolUsage usage{static_cast<int64_t>(key_count), static_cast<int64_t>(expiry_count),
+                        static_cast<int64_t>(bytes)};
+  // Without keys the bytes are of flushed ones, which can all be freed.
+  return key_count == 0 ? bytes : static_cast<size_t>(usage.BytesIn(KeyScope::kVolatile));
+}
+
+}  // namespace
 
 std::optional<int64_t> PoolLimits::UnpromisedBytes() const {
   const KeyspacePools& pools = keyspace_->pools();
@@ -76,9 +86,7 @@ double PoolLimits::GivableBytesOf(PoolId pool, const PoolUsage& usage, Purpose p
   if (usage.keys == 0) return 0;
   const EvictionPolicy policy = PolicyFor(pool, purpose);
   if (policy == EvictionPolicy::kNoEviction) return 0;
-  const double bytes = static_cast<double>(usage.bytes) *
-                       static_cast<double>(usage.KeysIn(ScopeOf(policy))) /
-                       static_cast<double>(usage.keys);
+  const double bytes = usage.BytesIn(ScopeOf(policy));
   const int64_t floor = FloorBytes(pool);
   if (floor == 0) return bytes;
   const int64_t total = keyspace_->pools().TotalOf(pool).bytes;
@@ -94,11 +102,7 @@ double PoolLimits::WeightOf(PoolId pool, const PoolUsage& usage) const {
 size_t PoolLimits::WeightOf(const PartitionTable& table) const {
   const KeyspacePools& pools = keyspace_->pools();
   const size_t all_bytes = table.data_bytes() - table.outsized_bytes;
-  if (!pools.active() && ScopeOf(*policy_) == KeyScope::kVolatile && !table.empty()) {
-    return static_cast<size_t>(static_cast<double>(all_bytes) *
-                               static_cast<double>(table.expiry_count) /
-                               static_cast<double>(table.size()));
-  }
+  if (GoesByTtls()) return VolatileBytes(table.size(), table.expiry_count, all_bytes);
   if (!pools.active() || table.census == nullptr || table.census->layout != pools.table().layout())
     return all_bytes;
   // The census may be incomplete, and keys that it lacks count in full.
@@ -111,6 +115,10 @@ size_t PoolLimits::WeightOf(const PartitionTable& table) const {
 }
 
 size_t PoolLimits::Weight() const {
+  const KeyspaceUsage& usage = keyspace_->usage();
+  const size_t all_bytes = usage.data_bytes() - usage.outsized_bytes();
+  if (GoesByTtls()) return VolatileBytes(usage.key_count(), usage.expiry_count(), all_bytes);
+  if (!keyspace_->pools().active() || !keyspace_->pools().is_counted()) return all_bytes;
   const std::span<const KeyspacePools::Pool> pools = keyspace_->pools().all();
   double bytes = 0;
   for (PoolId pool = 0; pool < static_cast<PoolId>(pools.size()); ++pool)

@@ -38,6 +38,8 @@ class PoolLimits {
   // The weight of a table of this keyspace or its twin: the bytes that may be evicted, but for the
   // OutsizedPart of each value.
   size_t WeightOf(const PartitionTable& table) const;
+  // The weight of the whole keyspace.
+  size_t Weight() const;
 
   // --- These need rules.
 
@@ -54,8 +56,6 @@ class PoolLimits {
   bool MayGive(PoolId pool, const Entry& entry) const;
   // Whether that holds for every key.
   bool MayAllGive() const;
-  // The weight of the whole keyspace.
-  size_t Weight() const;
 
   // For the disk tier any key may leave memory, and pools rank them as their policies would.
   enum class Purpose : bool { kEviction, kSpill };
@@ -64,6 +64,10 @@ class PoolLimits {
   std::optional<VictimScope> DrawGivers(Purpose purpose, uint32_t tried) const;
 
  private:
+  // Whether there are no rules, and only keys with a TTL may be evicted.
+  bool GoesByTtls() const {
+    return !keyspace_->pools().active() && ScopeOf(*policy_) == KeyScope::kVolatile;
+  }
   EvictionPolicy PolicyFor(PoolId pool, Purpose purpose) const {
     return purpose == Purpose::kSpill ? OverAllKeys(PolicyOf(pool)) : PolicyOf(pool);
   }

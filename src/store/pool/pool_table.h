@@ -33,6 +33,12 @@ struct PoolUsage {
   }
   int64_t weighed_bytes() const { return bytes - outsized_bytes; }
   int64_t KeysIn(KeyScope scope) const { return scope == KeyScope::kAll ? keys : expiries; }
+  // As if all keys were of one size.
+  double BytesIn(KeyScope scope) const {
+    if (keys == 0) return 0;
+    return static_cast<double>(bytes) * static_cast<double>(KeysIn(scope)) /
+           static_cast<double>(keys);
+  }
   bool operator==(const PoolUsage&) const = default;
 };
 
