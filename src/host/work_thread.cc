@@ -50,9 +50,12 @@ void WorkThread::Serve() {
     lock.unlock();
     item.work();
     if (stands_back_) GiveWay();
-    if (!item.then) item = {};
+    if (!item.then) {
+      item = {};
+      lock.lock();
+      continue;
+    }
     lock.lock();
-    if (!item.then) continue;
     finished_.push_back(std::move(item));
     // Several may come back before the loop looks: one message is enough.
     const bool tell = finished_.size() == 1;
