@@ -3,7 +3,8 @@
 
 Each bug of node/driver_bug.h and cluster/planted_bug.h needs a row there, which names its workload. A seed finds the bug
 if it breaks a rule with the bug, says the same when it is played again, and breaks none without the bug. The row's seed
-is tried first. Another compiler may give it another trace, so seeds are then played from 1 on. Exits 1 if a bug is not found.
+is tried first. Another compiler may give it another trace, so seeds are then played from 1 on, in turn with those that
+have its last digit, which often chooses the scene. Exits 1 if a bug is not found.
 """
 
 import argparse
@@ -83,7 +84,7 @@ def main() -> int:
 
     def search(bug: tuple[int, str]) -> list[tuple[int, str]]:
         workload, known = table[bug[1]]
-        seeds = chain([] if arguments.findings else [known], count(1))
+        seeds = count(1) if arguments.findings else chain.from_iterable(zip(count(known, 10), count(1)))
         return list(islice(findings(arguments.program, bug[0], workload, seeds, arguments.seconds), arguments.findings or 1))
 
     missed = 0
