@@ -58,6 +58,7 @@ struct DictionaryShelf::Family {
   // Whether `current` is worth packing with. If not, it is a draft, retired, or none.
   bool is_served = false;
   bool has_had_dictionary = false;
+  bool was_trained_in_vain = false;  // then the next training is a small one
   Dated current;
   std::vector<Dated> former;
   size_t dictionary_bytes = 0;  // what the last training was asked for
@@ -105,7 +106,8 @@ DictionaryShelf::Advice DictionaryShelf::Advise(const Offer& offer) {
     family.samples.Add(offer.key, family.prefix.size(), offer.text);
     family.has_had_dictionary |= !offer.is_new;  // before its database was swapped, say
     family.sampled_by = offer.walk;
-    family.sampled_among_bytes = family.Bytes(offer.keyspace_bytes);
+    family.sampled_among_bytes =
+        family.was_trained_in_vain ? 0 : family.Bytes(offer.keyspace_bytes);
     const size_t sampled_bytes = family.samples.size_bytes();
     if (offer.is_urgent && !family.is_served && !family.current.dictionary &&
         sampled_bytes >= kDraftedBytesMin) {
@@ -200,6 +202,9 @@ void DictionaryShelf::Shelve(Family* family, DictionaryRef trained, size_t dicti
   if (family->is_served && family->current.dictionary) family->former.push_back(family->current);
   if (!family->is_served) retirement_count_.fetch_add(1, std::memory_order_release);
   if (trained) trained_count_.fetch_add(1, std::memory_order_release);
+  // It outgrows a small dictionary soon.
+  if (trained && family->was_trained_in_vain) family->offered_bytes = 0;
+  family->was_trained_in_vain = !trained && dictionary_bytes > 0;
   family->has_had_dictionary = trained || !family->former.empty();
   family->current = {std::move(trained), now_};
   family->is_served = true;

@@ -247,6 +247,24 @@ TEST_CASE("a million families of one key each are one family") {
   CHECK(Dictionary::ReadTotals().count == count + 1);
 }
 
+TEST_CASE("after a training in vain few values are sampled, until they shrink again") {
+  ShelfUser user;
+  user.keyspace_bytes = size_t{30} << 20;
+  uint64_t number = 0;
+  const auto offer_noise = [&] { return user.Offer("noise:1", SampleNoise(++number, 1000)).kind; };
+  while (offer_noise() == Kind::kWait) REQUIRE(number < 10'000);
+  REQUIRE(number > 1500);
+  user.PassMs(DictionaryShelf::kRenewalMs);
+  int waited_count = 0;
+  while (offer_noise() == Kind::kWait) REQUIRE(++waited_count < 300);
+  user.PassMs(DictionaryShelf::kRenewalMs);
+  const DictionaryRef small = user.OfferRows(1, 400);
+  REQUIRE(small);
+  const DictionaryRef large = user.OfferRows(1, 3000);
+  CHECK(small->is_retired());
+  CHECK(large);
+}
+
 TEST_CASE("values that do not shrink get no dictionary, and few of them are tried") {
   ShelfUser user;
   int tried_count = 0;
