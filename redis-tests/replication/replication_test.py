@@ -61,6 +61,19 @@ class ReplicationTest(NodesTest):
     def test_it_follows_its_like(self):
         self.copies(self.node(), self.node())
 
+    def test_info_and_memory_stats_count_what_replication_moves_and_keeps(self):
+        primary, replica = self.node(), self.node()
+        replica.follow(primary)
+        replica.await_link()
+        primary.ask("SET", "large", b"x" * 500_000)
+        replica.await_all_of(primary)
+        for node, field in (primary, "total_net_repl_output_bytes"), (replica, "total_net_repl_input_bytes"):
+            self.assertAlmostEqual(int(node.info("stats")[field]), 500_000, delta=5000)
+            node.ask("CONFIG", "RESETSTAT")
+            self.assertLess(int(node.info("stats")[field]), 5000)
+        stats = primary.ask("MEMORY", "STATS")
+        self.assertGreater(stats[stats.index(b"replication.backlog") + 1], 500_000)
+
     def test_a_read_that_yields_on_a_replica_sees_one_value(self):
         primary, replica = self.node(), self.node(None, "--long-command-slice-us", "1")
         replica.follow(primary)

@@ -148,6 +148,7 @@ std::span<char> PrimaryLink::ReadTarget() {
 void PrimaryLink::OnRead(std::string_view bytes) {
   heard_ns_ = NowNs();
   has_news_ = true;
+  *parts_.received_bytes += bytes.size();
   const bool is_in_place = bytes.data() == input_.data() + input_.size();
   is_in_place ? input_.Commit(bytes.size()) : input_.Append(bytes);
 }

@@ -7,6 +7,7 @@
 // The network's callbacks only collect; Step and EveryTick do the work, on the first shard's thread
 // with all shards to itself.
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -60,6 +61,7 @@ class PrimaryLink final : public StreamHandler {
     WorkQueue* queue;
     ChangeStream* stream;
     ReplicationHistory* history;
+    std::atomic<uint64_t>* received_bytes;
     std::function<int64_t()> own_port;
     std::function<StatusOr<const TlsContext*>()> tls;
     // The data set is about to be replaced; it was, or (false) it is empty now.

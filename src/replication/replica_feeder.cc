@@ -39,6 +39,7 @@ bool ReplicaFeeder::Feed(const UnreadBytes& unread_bytes) {
     Buffer& out = session->replies.bytes();
     const size_t before = out.size();
     more |= FeedOne(*session, grown_bytes);
+    sent_bytes_ += out.size() - before;
     if (out.size() > before || session->close_after_reply) outbox_->NoteOutput(*session);
   }
   return more;

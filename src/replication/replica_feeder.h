@@ -33,6 +33,8 @@ class ReplicaFeeder {
     seen_end_ = UINT64_MAX;
   }
   void Remove(Session* session) { std::erase(sessions_, session); }
+  uint64_t sent_bytes() const { return sent_bytes_; }
+  void ResetStats() { sent_bytes_ = 0; }
 
   // --- The shard's thread
   bool any() const { return !sessions_.empty(); }
@@ -56,6 +58,7 @@ class ReplicaFeeder {
   Disk* disk_ = nullptr;
   std::vector<Session*> sessions_;
   uint64_t seen_end_ = UINT64_MAX;  // of the stream at the last Feed, if nobody has come since
+  uint64_t sent_bytes_ = 0;
 };
 
 }  // namespace torc

@@ -177,6 +177,7 @@ void Replication::BeginFollowing(std::string host, int64_t port) {
                          .queue = parts_.queue,
                          .stream = &stream_,
                          .history = &history_,
+                         .received_bytes = &received_bytes_,
                          .own_port = parts_.own_port,
                          .tls = parts_.tls,
                          .data_set_goes =
@@ -404,7 +405,17 @@ void Replication::WriteRole(ReplyWriter& reply) const {
   reply.Integer(link_->follows() ? static_cast<int64_t>(stream_.end()) : -1);
 }
 
+void Replication::ResetStats() {
+  service_.ResetStats();
+  received_bytes_ = 0;
+  for (ReplicaFeeder* feeder : parts_.feeders) feeder->ResetStats();
+}
+
 void Replication::WriteStats(InfoWriter& out) const {
+  uint64_t sent_bytes = 0;
+  for (const ReplicaFeeder* feeder : parts_.feeders) sent_bytes += feeder->sent_bytes();
+  out.Field("total_net_repl_input_bytes", received_bytes_.load());
+  out.Field("total_net_repl_output_bytes", sent_bytes);
   out.Field("sync_full", service_.full_copies());
   out.Field("sync_partial_ok", service_.continued());
   out.Field("sync_partial_err", service_.refused());

@@ -8,6 +8,7 @@
 //
 // So when a replica takes over, the others may go on with it where they are.
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -61,10 +62,10 @@ class Replication final : public ReplicationControl, public BackgroundWork {
 
   // What was saved is loaded: follows whom the settings name, from where the file stood.
   void Start(const RdbLoadStats& loaded);
-  // CONFIG RESETSTAT.
   void WriteMemory(InfoWriter& out) const;
   size_t replica_count() const { return service_.count(); }
-  void ResetStats() { service_.ResetStats(); }
+  // CONFIG RESETSTAT.
+  void ResetStats();
   // Settings have changed.
   Status ApplyOptions();
 
@@ -122,6 +123,7 @@ class Replication final : public ReplicationControl, public BackgroundWork {
   ReplicationHistory history_{&rng_};
   ChangeStream stream_;
   ReplicaService service_;
+  std::atomic<uint64_t> received_bytes_{0};         // from primaries
   std::unique_ptr<PrimaryLink> link_;               // null: this is a primary
   std::vector<std::unique_ptr<PrimaryLink>> left_;  // end on the first shard's thread
   bool active_ = false;                             // the stream's end is a place in the history

@@ -202,11 +202,11 @@ void PersistenceSection(InfoWriter& out, const Services& services) {
 void StatsSection(InfoWriter& out, const Services& services) {
   const CommandStats stats = TotalStats(services);
   out.Field("total_commands_processed", stats.total_calls);
-  Zeros(out, {"total_net_repl_input_bytes", "total_net_repl_output_bytes"});
   if (services.process->replication != nullptr) {
     services.process->replication->WriteStats(out);
   } else {
-    Zeros(out, {"sync_full", "sync_partial_ok", "sync_partial_err"});
+    Zeros(out, {"total_net_repl_input_bytes", "total_net_repl_output_bytes", "sync_full",
+                "sync_partial_ok", "sync_partial_err"});
   }
   out.Field("expired_keys", SumOf(services, &KeyspaceStats::expired_keys));
   out.Decimal("expired_stale_perc", 0);

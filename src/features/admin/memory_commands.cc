@@ -77,6 +77,8 @@ struct MemoryFigures {
   size_t startup_bytes = 0;
   size_t table_bytes = 0;
   size_t client_bytes = 0;
+  size_t backlog_bytes = 0;
+  size_t replica_bytes = 0;
   size_t log_bytes = 0;
   size_t script_bytes = 0;
   size_t function_bytes = 0;
@@ -85,7 +87,8 @@ struct MemoryFigures {
   FiguresByType by_type;
 
   size_t overhead_bytes() const {
-    return startup_bytes + table_bytes + client_bytes + log_bytes + script_bytes + function_bytes;
+    return startup_bytes + table_bytes + client_bytes + backlog_bytes + replica_bytes + log_bytes +
+           script_bytes + function_bytes;
   }
   size_t dataset_bytes() const {
     return allocator.allocated_bytes - std::min(allocator.allocated_bytes, overhead_bytes());
@@ -107,6 +110,8 @@ void TakeFromInfo(const Services& services, MemoryFigures* figures) {
   };
   figures->allocator = LastAllocatorStats();
   figures->client_bytes = number("mem_clients_normal");
+  figures->backlog_bytes = number("mem_replication_backlog");
+  figures->replica_bytes = number("mem_clients_slaves");
   figures->log_bytes = number("mem_aof_buffer");
   figures->script_bytes = number("used_memory_scripts_eval");
   figures->function_bytes = number("used_memory_functions");
@@ -209,8 +214,8 @@ void MemoryStats(CommandContext& context, ArgCursor /*args*/) {
   Number(reply, "peak.allocated", figures.peak_bytes);
   Number(reply, "total.allocated", used);
   Number(reply, "startup.allocated", figures.startup_bytes);
-  Number(reply, "replication.backlog", 0);
-  Number(reply, "clients.slaves", 0);
+  Number(reply, "replication.backlog", figures.backlog_bytes);
+  Number(reply, "clients.slaves", figures.replica_bytes);
   Number(reply, "clients.normal", figures.client_bytes);
   Number(reply, "cluster.links", 0);
   Number(reply, "aof.buffer", figures.log_bytes);
@@ -242,8 +247,7 @@ constexpr CommandSpec kMemoryStats = {
 void MemoryDoctor(CommandContext& context, ArgCursor /*args*/) {
   constexpr size_t kWorthLookingBytes = 5 << 20;
   constexpr double kFragmentedRatio = 1.4;
-  const MemoryFigures figures = Figures(context);
-  const AllocatorStats& allocator = figures.allocator;
+  const AllocatorStats allocator = ReadAllocatorStats();
   std::string text;
   if (allocator.allocated_bytes < kWorthLookingBytes) {
     text = "Too little memory is in use to tell anything about it.\n";
