@@ -3,9 +3,12 @@
 // The registry of commands: built once at start from the rooms' Register… functions, constant
 // afterwards and shared by all shards.
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <memory>
+#include <mutex>
 #include <span>
 #include <string>
 #include <string_view>
@@ -148,6 +151,13 @@ class CommandRegistry {
   const std::deque<Command>& all() const { return commands_; }
   size_t size() const { return commands_.size(); }
 
+  // COMMAND's reply in one protocol. Many clients ask for it as they connect, so it is made once.
+  struct Description {
+    std::once_flag is_made;
+    std::string reply;
+  };
+  Description& description(int protocol) const { return (*descriptions_)[protocol == 2 ? 0 : 1]; }
+
  private:
   static constexpr size_t kFoldedBytesMax = 16;
   static constexpr size_t kIndexSize = 2048;  // a power of two, some four times the commands
@@ -178,6 +188,8 @@ class CommandRegistry {
   bool has_renamed_ = false;
   std::deque<Command> commands_;
   std::vector<IndexEntry> index_;  // open addressing, of the commands with short names
+  std::unique_ptr<std::array<Description, 2>> descriptions_ =
+      std::make_unique<std::array<Description, 2>>();
 };
 
 inline CommandRegistry::FoldedName::FoldedName(std::string_view name) : size(name.size()) {

@@ -24,9 +24,17 @@ std::vector<const Command*> TopLevel(const CommandRegistry& registry) {
 }
 
 void DescribeAll(CommandContext& context) {
-  const auto commands = TopLevel(*context.services.process->commands);
-  context.reply.Array(commands.size());
-  for (const Command* command : commands) ReplyDescription(context.reply, *command);
+  const CommandRegistry& registry = *context.services.process->commands;
+  CommandRegistry::Description& description = registry.description(context.reply.protocol());
+  std::call_once(description.is_made, [&] {
+    Buffer buffer;
+    ReplyWriter reply(&buffer, context.reply.protocol());
+    const auto commands = TopLevel(registry);
+    reply.Array(commands.size());
+    for (const Command* command : commands) ReplyDescription(reply, *command);
+    description.reply = buffer.view();
+  });
+  context.reply.Raw(description.reply);
 }
 
 void CommandAll(CommandContext& context, ArgCursor /*args*/) {
