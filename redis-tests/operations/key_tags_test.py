@@ -14,6 +14,7 @@ import side_by_side  # noqa: E402
 from paced_load import leader_ports, slot_of  # noqa: E402
 from pool_case import PoolCase, count_of, write  # noqa: E402
 from server_under_test import take_flags  # noqa: E402
+from shipped import ShippedCluster  # noqa: E402
 from standalone_cluster import StandaloneCluster  # noqa: E402
 
 RULE = "cluster-key-tag bull:*: queues:*"
@@ -54,6 +55,17 @@ class KeyTags(PoolCase):
         self.cluster.stop(keep=True)
         self.cluster.start_placed("--threads", "3")
         self.assert_jobs(self.link(self.cluster.nodes[0].standalone_port), 4)
+
+    def test_the_file_for_web_applications_keeps_each_kind_of_queue_together(self):
+        self.cluster = ShippedCluster(self.server, "webapp.conf")
+        self.addCleanup(self.cluster.stop)
+        link = self.link(self.cluster.port)
+        before = self.total("cluster_stats_transactions")
+        for keys in (("bull:mail:id", "bull:mail:wait", "bull:mail:7"), ("rq:queues", "rq:queue:default", "rq:job:7"),
+                     ("laravel-database-queues:default", "laravel-database-queues:default:notify"),
+                     ("queues", "queue:default", "queue:critical")):
+            self.assertEqual(link.transact(*(("RPUSH", key, "job") for key in keys)), [1] * len(keys))
+        self.assertEqual(self.total("cluster_stats_transactions"), before)
 
     def test_a_client_that_goes_by_the_slots_of_redis_is_served(self):
         self.start_cluster(RULE)
