@@ -31,6 +31,13 @@ class Shortcuts(AroundLeader):
     def total(self, name, nodes=None):
         return sum(int(node.figures()[name]) for node in nodes or self.cluster.running())
 
+    def state(self):
+        """What may keep a node from its leases: distances, leads and its log."""
+        wanted = ("lease", "far_nodes", "lead", "forwarded")
+        figures = [{name: value for name, value in node.figures().items() if any(word in name for word in wanted)}
+                   for node in self.nodes]
+        return f"{figures}\n{self.cluster.logs()}"
+
     def pipeline(self, link, commands):
         link.send(*commands)
         return [link.read_item() for _ in commands]
@@ -47,7 +54,7 @@ class Shortcuts(AroundLeader):
             after = counts()
             return after[0] > before[0] and after[1] == before[1]
         replies = []
-        self.until(is_leased, 60, self.cluster.logs)
+        self.until(is_leased, 60, self.state)
         return replies[-1]
 
     def lease_queue(self, index, *reads):
@@ -57,7 +64,7 @@ class Shortcuts(AroundLeader):
             replies.append(self.links[index].transact(*reads))
             return self.total("cluster_stats_transactions") == before
         replies = []
-        self.until(is_leased, 60, self.cluster.logs)
+        self.until(is_leased, 60, self.state)
         return replies[-1]
 
 
