@@ -31,6 +31,7 @@ torc_room(store DEPS torc_ds torc_base PkgConfig::LZ4 PkgConfig::ZSTD)
 torc_room(memcached DEPS torc_resp torc_base PkgConfig::OPENSSL)
 # Floor 3
 torc_room(command DEPS torc_store torc_resp torc_base)
+target_link_libraries(torc_command PUBLIC ${BOOST_CONTEXT_LIBRARY})
 torc_room(persist DEPS torc_store torc_resp torc_base PkgConfig::LZF)
 # Floor 4: every folder of types/ and features/ is a room of its own.
 file(GLOB type_rooms CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} types/*)

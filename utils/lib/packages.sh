@@ -8,7 +8,7 @@ build_packages=(
   libuv1-dev liburing-dev libjemalloc-dev libabsl-dev libxxhash-dev liblzf-dev liblz4-dev libzstd-dev libssl-dev
   libhttp-parser-dev libsimdjson-dev libre2-dev librocksdb-dev
   liblua5.1-0-dev lua-cjson-dev
-  libstemmer-dev libutf8proc-dev
+  libstemmer-dev libutf8proc-dev libboost-context-dev
 )
 # All builds but the release use these. The first links faster. The tests share the build, so configuring it needs the rest.
 quick_build_packages=("${build_packages[@]}" mold doctest-dev libhiredis-dev)

@@ -9,7 +9,7 @@ list(APPEND TORC_NEEDS_MODULES libutf8proc)
 pkg_check_modules(TORC_NEEDS REQUIRED ${TORC_NEEDS_MODULES})
 # Lua by file name: its shared library would be another copy, slower to call.
 set(TORC_NEEDS_FLAGS -l:liblua5.1-cjson.a -l:liblua5.1.a -lm -ldl -pthread)
-list(APPEND TORC_NEEDS_FLAGS -lstemmer)  # it has no pkg-config file
+list(APPEND TORC_NEEDS_FLAGS -lstemmer -l:libboost_context.a)  # they have no pkg-config file
 if(TORC_SANITIZE)
   list(APPEND TORC_NEEDS_FLAGS -fsanitize=${TORC_SANITIZE})
 endif()

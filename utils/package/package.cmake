@@ -66,7 +66,7 @@ if(TORC_ENGINE)
   set(CPACK_COMPONENT_ENGINE-TEXTS_GROUP engine)
   set(CPACK_DEBIAN_ENGINE_PACKAGE_NAME libtorc-dev)
   set(CPACK_DEBIAN_ENGINE_PACKAGE_SECTION libdevel)
-  set(CPACK_DEBIAN_ENGINE_PACKAGE_DEPENDS "libabsl-dev, libjemalloc-dev, liblua5.1-0-dev, liblz4-dev, liblzf-dev, \
+  set(CPACK_DEBIAN_ENGINE_PACKAGE_DEPENDS "libabsl-dev, libboost-context-dev, libjemalloc-dev, liblua5.1-0-dev, liblz4-dev, liblzf-dev, \
 libre2-dev, libsimdjson-dev, libssl-dev, libstemmer-dev, libutf8proc-dev, libxxhash-dev, libzstd-dev, lua-cjson-dev")
   set(CPACK_DEBIAN_ENGINE_DESCRIPTION "The engine of Torc as a static library, with its headers, for programs that\n\
 want the commands of Redis without a server.")

@@ -2,7 +2,7 @@
 
 #include <sys/mman.h>
 
-#include <cstdint>
+#include <boost/context/detail/fcontext.hpp>
 
 #include "base/check.h"
 
@@ -18,11 +18,13 @@ extern "C" {
 }
 // NOLINTEND(bugprone-reserved-identifier)
 
-// _longjmp without the check of _FORTIFY_SOURCE, which takes another stack for a frame that has returned.
-extern "C" [[noreturn]] void JumpToOtherStack(jmp_buf place, int value) noexcept asm("_longjmp");
-
 namespace torc {
 namespace {
+
+// Boost's class `fiber` switches stacks by itself as it is made, which sanitizers would not be told.
+using boost::context::detail::jump_fcontext;
+using boost::context::detail::make_fcontext;
+using boost::context::detail::transfer_t;
 
 constexpr size_t kFiberGuardBytes = size_t{64} << 10;
 
@@ -49,13 +51,8 @@ Fiber::Fiber(size_t stack_bytes)
   TORC_CHECK(mapping_ != MAP_FAILED && mprotect(mapping_, kFiberGuardBytes, PROT_NONE) == 0,
              "there is memory for a fiber's stack");
   madvise(mapping_ + kFiberGuardBytes, stack_bytes_, MADV_NOHUGEPAGE);
-  getcontext(&own_.context);
-  own_.context.uc_stack.ss_sp = mapping_ + kFiberGuardBytes;
-  own_.context.uc_stack.ss_size = stack_bytes_;
-  // makecontext passes only ints.
-  const auto self = static_cast<uint64_t>(reinterpret_cast<uintptr_t>(this));
-  makecontext(&own_.context, reinterpret_cast<void (*)()>(&Enter), 2,
-              static_cast<unsigned>(self >> 32), static_cast<unsigned>(self));
+  own_ = make_fcontext(mapping_ + kFiberGuardBytes + stack_bytes_, stack_bytes_,
+                       [](transfer_t from) { static_cast<Fiber*>(from.data)->Enter(from.fctx); });
   if (&__tsan_create_fiber != nullptr) own_thread_ = __tsan_create_fiber(0);
 }
 
@@ -66,39 +63,23 @@ Fiber::~Fiber() {
   munmap(mapping_, kFiberGuardBytes + stack_bytes_);
 }
 
-void Fiber::Enter(unsigned high, unsigned low) {
-  Fiber& fiber = *reinterpret_cast<Fiber*>(static_cast<uintptr_t>(uint64_t{high} << 32 | low));
-  AnnounceArrival(nullptr, &fiber.caller_bottom_, &fiber.caller_bytes_);
-  while (fiber.function_ != nullptr) {
-    fiber.function_();
-    fiber.function_ = nullptr;
-    fiber.Pause();
+void Fiber::Enter(void* caller) {
+  caller_ = caller;
+  AnnounceArrival(nullptr, &caller_bottom_, &caller_bytes_);
+  while (function_ != nullptr) {
+    function_();
+    function_ = nullptr;
+    Pause();
   }
-  AnnounceSwitch(nullptr, fiber.caller_bottom_, fiber.caller_bytes_, fiber.caller_thread_);
-  if (fiber.caller_.has_jump) JumpToOtherStack(fiber.caller_.jump, 1);
-  setcontext(&fiber.caller_.context);
-}
-
-[[gnu::noinline]] void Fiber::Jump(Place* from, Place* to) {
-  from->has_jump = true;
-  if (_setjmp(from->jump) != 0) return;
-  if (to->has_jump) JumpToOtherStack(to->jump, 1);
-  setcontext(&to->context);
-}
-
-// swapcontext takes a system call for the signal mask, but only this can sanitizers follow. Inlined as
-// AnnounceSwitch is.
-[[gnu::always_inline]] inline void Fiber::Switch(Place* from, Place* to) {
-  if (&__sanitizer_start_switch_fiber == nullptr && &__tsan_create_fiber == nullptr)
-    return Jump(from, to);
-  swapcontext(&from->context, &to->context);
+  AnnounceSwitch(nullptr, caller_bottom_, caller_bytes_, caller_thread_);
+  jump_fcontext(caller_, nullptr);
 }
 
 bool Fiber::Resume() {
   void* kept = nullptr;
   if (own_thread_ != nullptr) caller_thread_ = __tsan_get_current_fiber();
   AnnounceSwitch(&kept, mapping_ + kFiberGuardBytes, stack_bytes_, own_thread_);
-  Switch(&caller_, &own_);
+  own_ = jump_fcontext(own_, this).fctx;
   AnnounceArrival(kept, nullptr, nullptr);
   return function_ == nullptr;
 }
@@ -106,7 +87,7 @@ bool Fiber::Resume() {
 void Fiber::Pause() {
   void* kept = nullptr;
   AnnounceSwitch(&kept, caller_bottom_, caller_bytes_, caller_thread_);
-  Switch(&own_, &caller_);
+  caller_ = jump_fcontext(caller_, nullptr).fctx;
   AnnounceArrival(kept, &caller_bottom_, &caller_bytes_);
 }
 

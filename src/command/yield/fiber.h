@@ -2,9 +2,6 @@
 
 // Fiber: a stack of its own for a function that pauses, and later goes on where it was.
 
-#include <setjmp.h>
-#include <ucontext.h>
-
 #include <cstddef>
 #include <functional>
 
@@ -30,21 +27,13 @@ class Fiber {
   void Pause();
 
  private:
-  // Where one of the two stacks goes on.
-  struct Place {
-    ucontext_t context{};
-    jmp_buf jump{};
-    bool has_jump = false;
-  };
-
-  static void Enter(unsigned high, unsigned low);
-  static void Jump(Place* from, Place* to);
-  static void Switch(Place* from, Place* to);
+  void Enter(void* caller);
 
   size_t stack_bytes_;
   char* mapping_;
-  Place own_;
-  Place caller_;
+  // Where each of the two stacks goes on, as Boost.Context keeps it.
+  void* own_ = nullptr;
+  void* caller_ = nullptr;
   std::function<void()> function_;
   // What sanitizers keep of the two stacks.
   const void* caller_bottom_ = nullptr;
