@@ -178,6 +178,7 @@ void KeySample::Follow(const WorkloadRoom& room, int64_t window_ms) {
   SetLimits();
   EndOpenWrite();
   Sweep();
+  reads_->set_room_deviations(caches_.RoomDeviations());
 }
 
 // --- Reads

@@ -1,9 +1,20 @@
 #include "store/workload/recent_reads.h"
 
 #include <algorithm>
+#include <cmath>
 #include <utility>
 
 namespace torc {
+namespace {
+
+// The hits that a cache of this scale gains for each fraction of more room.
+double SlopeAt(const CurveTally& tally, size_t scale) {
+  const size_t below = std::max<size_t>(scale, 1) - 1;
+  const size_t above = std::min(scale + 1, kScaleCount - 1);
+  return (tally.gains[above] - tally.gains[below]) / std::log(kScales[above] / kScales[below]);
+}
+
+}  // namespace
 
 RecentReads::RecentReads(Keyspace* keyspace)
     : keyspace_(keyspace),
@@ -88,11 +99,16 @@ CurveTally RecentReads::TallyOf(PoolId pool) const {
       }
     }
   }
+  // All groups share the room, so their spread does not show that it is too small or too large.
+  const auto variance_of_room = [&](size_t scale) {
+    return std::pow(SlopeAt(tally, scale) * room_deviations_[scale], 2);
+  };
   for (size_t scale = 0; scale < kScaleCount; ++scale) {
     if (scale == kPresentScale) continue;
     const double mean = (tally.gains[scale] - tally.gains[kPresentScale]) / kGroupCount;
     // Where no group differs, the next sampled read might.
-    tally.variances[scale] = weight_max * weight_max;
+    tally.variances[scale] =
+        weight_max * weight_max + variance_of_room(scale) + variance_of_room(kPresentScale);
     for (const auto& group : gains) {
       const double off = group[scale] - group[kPresentScale] - mean;
       tally.variances[scale] += off * off * kGroupCount / (kGroupCount - 1);

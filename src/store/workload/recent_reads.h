@@ -40,6 +40,10 @@ class RecentReads {
     std::optional<MissCause> cause;  // nothing: it was a real hit
   };
   void CountSampled(const SampledRead& read);
+  // As ScaledCaches::RoomDeviations. They widen the error of the curves.
+  void set_room_deviations(const std::array<double, kScaleCount>& deviations) {
+    room_deviations_ = deviations;
+  }
   CurveTally Tally();
   // Adds each pool's tally to the element of its PoolId.
   void AddTalliesTo(std::span<CurveTally> by_pool);
@@ -85,6 +89,7 @@ class RecentReads {
   PrefixWindow present_;
   PrefixWindow before_;
   std::array<CurveWindow, 2> curves_;  // the present one first
+  std::array<double, kScaleCount> room_deviations_{};
   // The counters at the last CatchUp.
   RealReads seen_;
   std::vector<RealReads> seen_by_pool_;

@@ -54,9 +54,26 @@ void ScaledCaches::Enter(Place place, size_t scale) {
   key.listed |= OnlyScale(scale);
   key.held |= OnlyScale(scale);
   ++members.count;
-  members.bytes += key.bytes;
   ++caches_[scale].count;
-  caches_[scale].bytes += key.bytes;
+  CountBytes(key, scale, 1);
+}
+
+void ScaledCaches::CountBytes(const FollowedKey& key, size_t scale, double sign) {
+  Cache& cache = caches_[scale];
+  const double bytes = sign * key.bytes;
+  cache.pools[key.pool].bytes += bytes;
+  cache.bytes += bytes;
+  cache.squared_bytes += bytes * key.bytes;
+}
+
+std::array<double, kScaleCount> ScaledCaches::RoomDeviations() const {
+  std::array<double, kScaleCount> deviations{};
+  for (size_t scale = 0; scale < kScaleCount; ++scale) {
+    const Cache& cache = caches_[scale];
+    const double variance = std::max(cache.squared_bytes, 0.0) * (1 - limits_.sampled_share);
+    deviations[scale] = std::sqrt(variance) / std::max(cache.bytes, 1.0);
+  }
+  return deviations;
 }
 
 void ScaledCaches::Fill(Place place, ScaleSet scales, uint32_t deadline, Now now) {
@@ -95,21 +112,23 @@ void ScaledCaches::UseIn(FollowedKey* key, ScaleSet scales) {
 }
 
 void ScaledCaches::Resize(FollowedKey* key, uint32_t bytes) {
-  const double growth = static_cast<double>(bytes) - std::exchange(key->bytes, bytes);
-  for (size_t scale = 0; scale < kScaleCount; ++scale) {
-    if (!HasScale(key->held, scale)) continue;
-    caches_[scale].bytes += growth;
-    caches_[scale].pools[key->pool].bytes += growth;
-  }
+  const auto count = [&](double sign) {
+    for (size_t scale = 0; scale < kScaleCount; ++scale) {
+      if (HasScale(key->held, scale)) CountBytes(*key, scale, sign);
+    }
+  };
+  if (bytes == key->bytes) return;
+  count(-1);
+  key->bytes = bytes;
+  count(1);
 }
 
 void ScaledCaches::Drop(FollowedKey* key, ScaleSet scales, MissCause cause) {
   for (size_t scale = 0; scale < kScaleCount; ++scale) {
     if (!HasScale(key->held & scales, scale)) continue;
     --caches_[scale].count;
-    caches_[scale].bytes -= key->bytes;
     --caches_[scale].pools[key->pool].count;
-    caches_[scale].pools[key->pool].bytes -= key->bytes;
+    CountBytes(*key, scale, -1);
   }
   if (HasScale(scales, kScaleCount - 1)) key->absence = cause;
   key->on_trial &= static_cast<ScaleSet>(~(key->held & scales));

@@ -55,6 +55,9 @@ class ScaledCaches {
   void DropExpired(FollowedKey* key, uint32_t time);
   // After keys have gone or changed their places.
   void Relist();
+  // By scale: how much more or less room another sample would find, as the standard deviation of a
+  // fraction. A few large keys that happen to be in the sample, or not, make it large.
+  std::array<double, kScaleCount> RoomDeviations() const;
 
  private:
   struct PoolMembers {
@@ -66,6 +69,7 @@ class ScaledCaches {
     std::vector<PoolMembers> pools;
     size_t count = 0;
     double bytes = 0;
+    double squared_bytes = 0;
     double samples_times = 1;  // as VictimPicker's
     ScaledS3Fifo s3_fifo;
   };
@@ -87,6 +91,8 @@ class ScaledCaches {
   };
 
   void Enter(Place place, size_t scale);
+  // `sign`: 1 or -1.
+  void CountBytes(const FollowedKey& key, size_t scale, double sign);
   // These three return false if they find no key that may go.
   bool MakeRoom(size_t scale, PoolId pool, Now now);
   bool EvictFromAny(size_t scale, Now now);

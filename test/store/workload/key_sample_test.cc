@@ -25,8 +25,9 @@ struct SampledRequest {
 // A cache whose application writes each key that it misses.
 class SampledCache {
  public:
-  SampledCache(EvictionPolicy policy, double limit_bytes)
+  SampledCache(EvictionPolicy policy, double limit_bytes, uint64_t hash_seed = 0)
       : policy_(policy), limit_bytes_(limit_bytes) {
+    options_.hash_seed += hash_seed;
     options_.partition_count = 4;
     types_.fill(&ops_);
     keyspace_.emplace(&options_, &types_, &feed_);
@@ -163,6 +164,27 @@ TEST_CASE("the curve is right within two points under each kind of policy") {
 
 TEST_CASE("the curve of S3-FIFO is right within two points where sizes differ") {
   CheckCurveOf(EvictionPolicy::kAllkeysS3Fifo, ValueSizes::kMixed);
+}
+
+TEST_CASE("the stated error seldom misses the truth where a few keys have most of the bytes") {
+  constexpr double kLimitBytes = 100'000;
+  constexpr size_t kHalf = kPresentScale - 1;
+  Rng rng(1);
+  std::vector<SampledRequest> requests = PopularKeys(20'000, ValueSizes::kEqual, rng);
+  for (SampledRequest& request : requests) request.value_bytes = request.key % 20 == 19 ? 1000 : 1;
+  const auto tally_at = [&](size_t scale, uint64_t seed) {
+    SampledCache cache(EvictionPolicy::kNoEviction, kLimitBytes * kScales[scale], seed);
+    cache.Read(requests);
+    return cache.TakeTally();
+  };
+  const CurveTally real = tally_at(kHalf, 0);
+  int beyond_count = 0;
+  for (uint64_t seed = 0; seed < 40; ++seed) {
+    const CurvePoint point = PointOf(tally_at(kPresentScale, seed), kHalf);
+    beyond_count += std::abs(point.hit_ratio - real.hits / real.reads) > point.error ? 1 : 0;
+    CHECK(point.error < 0.2);
+  }
+  CHECK(beyond_count <= 5);
 }
 
 TEST_CASE("the curve soon forgets the start, in which a larger cache was not yet warm") {
