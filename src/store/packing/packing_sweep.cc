@@ -61,8 +61,12 @@ bool PackingSweep::IsLapWanted(PackingUrge urge) {
   constexpr size_t kLastPlainPart = 256;
   constexpr size_t kGrownBytesMin = size_t{32} << 10;
   if (!urge.is_pressed) return false;
-  if (keyspace_->options().limits.packing_is_forced)
-    return changes_at_lap_ != ChangesNow() || leftovers_.cooling || HasNewRetirements();
+  if (keyspace_->options().limits.packing_is_forced) {
+    // Values wait for the shelf, or for a lock. Tick begins a lap for the latter.
+    const bool has_shelf_changed = shelf_->retirement_count() != retirements_at_lap_;
+    return changes_at_lap_ != ChangesNow() || (leftovers_.cooling && has_shelf_changed) ||
+           HasNewRetirements();
+  }
   if (urge.takes_hot && (leftovers_.hot || leftovers_.quick || HasNewRetirements() || MayRetry()))
     return true;
   settled_bytes_ = std::min(settled_bytes_, PlainBytes());
