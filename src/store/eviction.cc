@@ -137,15 +137,19 @@ Eviction::Outcome Eviction::AskOthersToPack(Outcome outcome, size_t wanted_bytes
 }
 
 Eviction::Outcome Eviction::MeetRation() {
+  return ration_.has_value() ? EvictDownTo(ration_->key_bytes_max, true) : Outcome::kFits;
+}
+
+Eviction::Outcome Eviction::EvictDownTo(size_t bytes_max, bool packs) {
   constexpr int kEvictionsPerLook = 8;
-  const auto is_above = [this] { return RationedBytes() > ration_->key_bytes_max; };
-  if (!ration_.has_value() || !is_above() || suspended_ || !may_evict()) return Outcome::kFits;
+  const auto is_above = [&] { return RationedBytes() > bytes_max; };
+  if (!is_above() || suspended_ || !may_evict()) return Outcome::kFits;
   int64_t begin_ns = 0;  // most writes evict a key or two
   while (true) {
     const size_t before = RationedBytes();
     for (int i = 0; i < kEvictionsPerLook && is_above(); ++i) {
       if (ReclaimsGarbage(keyspace_) && !is_above()) break;
-      if (packing_.PackSome(Instead::kEviction) == PackingProgress::kFreed) break;
+      if (packs && packing_.PackSome(Instead::kEviction) == PackingProgress::kFreed) break;
       is_sparing_ = spares_ != nullptr;
       const bool has_any = others_ == nullptr ? EvictOne() : EvictEither();
       is_sparing_ = false;

@@ -174,6 +174,8 @@ class Eviction {
   // Evicts the best candidate in memory; false if there is none. While the keys of pools are being
   // counted it may do a step of that instead.
   bool EvictOne();
+  // Evicts so much of the keys in memory, or what a slice allows.
+  void EvictHundredth() { EvictDownTo(RationedBytes() - RationedBytes() / 100, false); }
   // Shows `take` the key that would go next if any key might, and evicts nothing. False if there is none.
   using TakeVictim = std::function<void(const SampledKey& key, uint64_t hash)>;
   // `pool`: of that one only.
@@ -209,6 +211,8 @@ class Eviction {
   // Spills or evicts a key. kBehind: the disk is.
   Outcome FreeOne();
   Outcome MeetBudget(size_t wanted_bytes);
+  // Until RationedBytes are no more than this, or the slice is over. `packs`: it packs values first.
+  Outcome EvictDownTo(size_t bytes_max, bool packs);
   // A key of the keyspace or one of the others, whichever the policy prefers.
   bool EvictEither();
   // Frees keys of pools that are above their ceilings, within a slice. True if it is not done.

@@ -160,7 +160,8 @@ void StartColdJob(std::shared_ptr<ColdJob> job, ColdStore* store,
   store->Run([job = std::move(job), store, mailbox = std::move(mailbox)] {
     if (job->purpose == Purpose::kRoom) store->AwaitRoom();
     if (job->purpose == Purpose::kEviction) job->status = ListVictims(job.get(), store);
-    if (job->purpose == Purpose::kWalk) job->status = ListAhead(job.get(), store);
+    if (job->purpose == Purpose::kWalk || job->purpose == Purpose::kRecall)
+      job->status = ListAhead(job.get(), store);
     if (job->purpose == Purpose::kExpiry) {
       job->status = ListByDeadline(job.get(), store, job->now.value());
     }

@@ -45,6 +45,7 @@ struct ColdJob {
     kExpiry,    // a table's keys that are due
     kEviction,  // those that it would miss least
     kWalk,      // the rows ahead of a walk (cold_windows.h)
+    kRecall,    // some copies that go back into memory, for the disk's sake
     kRoom,      // nothing but a wait for the disk
   };
   struct Item {
@@ -70,7 +71,7 @@ struct ColdJob {
 
   uint64_t likely_bytes = 0;  // of their rows
 
-  // For expiry, eviction and walks, which look for their items first.
+  // For expiry, eviction, walks and recalls, which look for their items first.
   ColdPlace place{};
   bool needs_values = true;  // else a head is enough, unless only parts of its value are due
   int64_t earliest_ms = 0;   // of the table's deadlines; afterwards, of those that are no items

@@ -258,6 +258,9 @@ uint64_t ColdReads::Finish() {
       case ColdJob::Purpose::kWalk:
         windows_.NoteFinished(*job, tier_->keyspace().now());
         break;
+      case ColdJob::Purpose::kRecall:
+        FinishRecall(job.get());
+        break;
       case ColdJob::Purpose::kRoom:
         awaits_room_ = false;
         break;

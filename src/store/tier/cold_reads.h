@@ -121,6 +121,9 @@ class ColdReads {
   void StartExpiry(DbIndex db, PartitionId partition);
   bool IsTurnOfOthers() const;
   bool LeavesEvictionToOthers();
+  void EvictWarmKeysIfStuck();
+  bool WantsRecall() const;
+  void StartRecall();
   // Whether cold keys of the table must go: for the disk's sake, or for what an index keeps of them.
   bool NeedsRoom(const PartitionTable& table) const;
 
@@ -132,6 +135,7 @@ class ColdReads {
   void UnloadSurplus();
   void FinishExpiry(ColdJob* job);
   void FinishEviction(ColdJob* job);
+  void FinishRecall(ColdJob* job);
 
   KeyspaceTier* tier_;
   Eviction* eviction_;
@@ -157,8 +161,11 @@ class ColdReads {
   size_t next_table_ = 0;  // where the search for due tables goes on
   bool expires_ = false;
   bool is_evicting_ = false;
-  EvictionPatience patience_;  // since it was last this shard's turn
-  int owed_victims_ = 0;       // to EvictForMemory
+  bool is_recalling_ = false;
+  EvictionPatience patience_{3000};       // since it was last this shard's turn
+  EvictionPatience warm_patience_{6000};  // longer, so that all cold keys go first
+  uint64_t put_count_ = 0;                // the tier's, at the last Tick
+  int owed_victims_ = 0;                  // to EvictForMemory
   bool evicted_none_ = false;
   int vain_job_count_ = 0;         // of evictions in a row, while there are pools
   bool finds_no_victims_ = false;  // they were so many that writes are refused

@@ -95,6 +95,8 @@ void ColdReads::Tick(bool expires) {
   expires_ = expires;
   has_no_victims_ = has_no_indexed_victims_ = false;
   if (tier_->shared().needs_eviction() || tier_->spiller().IsCrowdedOut()) StartEvicting();
+  EvictWarmKeysIfStuck();
+  if (!is_recalling_ && WantsRecall()) StartRecall();
   if (!expires_) return;
   const std::vector<TableWithRows> tables = TablesWithColdKeys(tier_->keyspace());
   for (size_t i = 0; i < tables.size() && expiring_tables_.size() < kExpiryJobsMax; ++i) {
@@ -184,12 +186,23 @@ bool ColdReads::IsTurnOfOthers() const {
 
 bool ColdReads::LeavesEvictionToOthers() {
   if (!IsTurnOfOthers()) {
-    patience_ = {};
+    patience_.Renew();
     return false;
   }
   const Tier& tier = tier_->shared();
   const bool is_overdue = tier.is_above_ration() || tier.excess_bytes() > tier.limit_bytes() / 16;
   return !is_overdue || !patience_.HasEnded(tier.cold_bytes(), tier_->keyspace().now());
+}
+
+// A key that is on the disk of a full node may be in its leader's memory. While that leader spills, it
+// will soon have cold keys to evict. Once it does not, only its keys in memory are left.
+void ColdReads::EvictWarmKeysIfStuck() {
+  const Tier& tier = tier_->shared();
+  if (std::exchange(put_count_, tier.put_count()) != tier.put_count()) warm_patience_.Renew();
+  // Where some keys may not go, those could be all that the full disk has.
+  if (!tier.is_rationed() || tier_->is_of_available() || !eviction_->MayEvictAny()) return;
+  if (warm_patience_.HasEnded(tier.cold_bytes(), tier_->keyspace().now()))
+    eviction_->EvictHundredth();
 }
 
 bool ColdReads::NeedsRoom(const PartitionTable& table) const {
@@ -269,6 +282,40 @@ void ColdReads::FinishEviction(ColdJob* job) {
   vain_job_count_ = evicted_none_ && job->pools != nullptr ? vain_job_count_ + 1 : 0;
   finds_no_victims_ = vain_job_count_ >= kVainJobsMax;
   if (may_evict && !evicted_none_ && NeedsRoom(*table)) StartEvicting();
+}
+
+// --- Recall
+
+// A node cannot evict its copies. But the keys that their leaders evict may be those in its memory, and
+// cold ones can then take their place.
+bool ColdReads::WantsRecall() const {
+  const MemoryBudget& budget = eviction_->budget();
+  return tier_->shared().excess_bytes() > 0 && tier_->keyspace().partitions().twin() != nullptr &&
+         budget.used_bytes() < budget.limit_bytes() - budget.limit_bytes() / 16;
+}
+
+void ColdReads::StartRecall() {
+  constexpr size_t kRowsPerJob = 1024;
+  Rng& rng = tier_->keyspace().rng();
+  const std::vector<TableWithRows> tables =
+      TablesWithColdKeys(*tier_->keyspace().partitions().twin());
+  if (tables.empty()) return;
+  const TableWithRows& chosen = tables[rng.Below(tables.size())];
+  auto job = std::make_shared<ColdJob>();
+  job->purpose = ColdJob::Purpose::kRecall;
+  job->place = {chosen.db, chosen.partition, chosen.table->cold->id};
+  job->first_hash = rng.Next();
+  job->rows_goal = kRowsPerJob;
+  is_recalling_ = true;
+  Start(std::move(job));
+}
+
+void ColdReads::FinishRecall(ColdJob* job) {
+  is_recalling_ = false;
+  for (ColdJob::Item& item : job->items) {
+    const std::optional<ColdRow> row = RowOf(*job, &item);
+    if (row && WantsRecall()) Install(&item, *row);
+  }
 }
 
 }  // namespace torc

@@ -1,7 +1,7 @@
 #pragma once
 
-// EvictionPatience: how long a leader leaves a full disk to the leaders of larger partitions. Those may
-// have nothing to evict: their keys are in their memory, or the policy spares them.
+// EvictionPatience: how long a leader leaves a full disk to others. They may have nothing to evict: their
+// keys are in their memory, or the policy spares them.
 
 #include <cstdint>
 
@@ -11,21 +11,23 @@ namespace torc {
 
 class EvictionPatience {
  public:
-  static constexpr int64_t kPatienceMs = 3000;
+  explicit EvictionPatience(int64_t patience_ms) : patience_ms_(patience_ms) {}
 
-  // Call it some times a second while the disk is too full. True for good once it has not shrunk for long.
+  void Renew() { *this = EvictionPatience(patience_ms_); }
+  // Call it some times a second while the disk is too full. True until Renew once it has not shrunk for long.
   bool HasEnded(uint64_t cold_bytes, UnixMs now) {
     const bool has_shrunk = cold_bytes < first_bytes_ - first_bytes_ / 128;
-    if (has_shrunk || now > last_at_ + kPatienceMs) {
+    if (has_shrunk || now > last_at_ + patience_ms_) {
       first_bytes_ = cold_bytes;
       first_at_ = now;
     }
     last_at_ = now;
-    has_ended_ |= now >= first_at_ + kPatienceMs;
+    has_ended_ |= now >= first_at_ + patience_ms_;
     return has_ended_;
   }
 
  private:
+  int64_t patience_ms_;
   uint64_t first_bytes_ = UINT64_MAX;
   UnixMs first_at_;
   UnixMs last_at_;

@@ -109,6 +109,7 @@ class Tier {
   // Cold keys are evicted down to this too, for the sake of a node that has their copies. It refuses
   // no write.
   void set_ration_bytes(uint64_t bytes) { ration_bytes_ = bytes; }
+  bool is_rationed() const { return ration_bytes_ < INT64_MAX; }
   bool is_above_ration() const { return cold_bytes() > ration_bytes_; }
   bool needs_eviction() const { return excess_bytes() > 0 || is_above_ration(); }
   // The share of cold_bytes that available keys have, as far as they may be evicted.

@@ -5,10 +5,10 @@
 namespace torc {
 namespace {
 
-constexpr int64_t kPatienceMs = EvictionPatience::kPatienceMs;
+constexpr int64_t kPatienceMs = 3000;
 
-TEST_CASE("patience lasts while the disk shrinks, and ends for good when it does not") {
-  EvictionPatience patience;
+TEST_CASE("patience lasts while the disk shrinks, and ends until it is renewed when it does not") {
+  EvictionPatience patience(kPatienceMs);
   UnixMs now(1);
   uint64_t bytes = 1'000'000;
   for (int i = 0; i < 10; ++i)
@@ -16,10 +16,12 @@ TEST_CASE("patience lasts while the disk shrinks, and ends for good when it does
   CHECK(!patience.HasEnded(bytes - 1, now = now + kPatienceMs / 2));
   CHECK(patience.HasEnded(bytes - 2, now = now + kPatienceMs / 2));
   CHECK(patience.HasEnded(bytes / 2, now + 10 * kPatienceMs));
+  patience.Renew();
+  CHECK(!patience.HasEnded(bytes / 2, now + 11 * kPatienceMs));
 }
 
 TEST_CASE("a disk that is too full only now and then tries nobody's patience") {
-  EvictionPatience patience;
+  EvictionPatience patience(kPatienceMs);
   for (int64_t i = 1; i <= 10; ++i)
     CHECK(!patience.HasEnded(1'000'000, UnixMs(2 * i * kPatienceMs)));
 }
