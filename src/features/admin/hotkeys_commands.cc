@@ -242,13 +242,18 @@ void ReplyItems(ReplyWriter& reply, std::string_view name, const Items& items) {
 void ReplySlots(CommandContext& context, const std::vector<int>& named) {
   const ClusterInterface* const cluster = context.services.cluster;
   std::vector<std::pair<int, int>> ranges;
-  for (int slot = 0; slot < kSlotCount; ++slot) {
-    const bool is_selected = named.empty()
-                                 ? cluster == nullptr || cluster->cluster_map().IsLedHere(slot)
-                                 : std::ranges::binary_search(named, slot);
-    if (!is_selected) continue;
-    if (ranges.empty() || ranges.back().second != slot - 1) ranges.emplace_back(slot, slot);
+  const auto add = [&](int slot) {
+    if (ranges.empty() || ranges.back().second < slot - 1) ranges.emplace_back(slot, slot);
     ranges.back().second = slot;
+  };
+  if (!named.empty()) {
+    std::ranges::for_each(named, add);
+  } else if (cluster == nullptr) {
+    ranges.emplace_back(0, kSlotCount - 1);
+  } else {
+    for (int slot = 0; slot < kSlotCount; ++slot) {
+      if (cluster->cluster_map().IsLedHere(slot)) add(slot);
+    }
   }
   context.reply.Array(ranges.size());
   for (const auto& [first, last] : ranges) {
