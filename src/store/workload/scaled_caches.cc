@@ -68,6 +68,11 @@ void ScaledCaches::CountBytes(const FollowedKey& key, size_t scale, double sign)
 
 std::array<double, kScaleCount> ScaledCaches::RoomDeviations() const {
   std::array<double, kScaleCount> deviations{};
+  // Where keys are evicted, the large ones come and go, and that evens out.
+  const auto evicts = [](const PoolLimit& pool) {
+    return pool.policy != EvictionPolicy::kNoEviction;
+  };
+  if (std::ranges::any_of(limits_.pools, evicts)) return deviations;
   for (size_t scale = 0; scale < kScaleCount; ++scale) {
     const Cache& cache = caches_[scale];
     const double variance = std::max(cache.squared_bytes, 0.0) * (1 - limits_.sampled_share);
