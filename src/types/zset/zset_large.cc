@@ -68,11 +68,11 @@ TagTree::Cursor LargeZset::SeekHash(uint64_t hash) const {
 }
 
 LargeZset::Place LargeZset::Find(std::string_view text) const {
-  Place place{.cursor = {}, .hash = HashOf(text)};
+  const uint64_t hash = HashOf(text);
+  Place place{.cursor = SeekTag(hash), .hash = hash};
   const auto has_tag = [&] {
     return !place.cursor.at_end() && place.cursor.item().tag() == TagOf(place.hash);
   };
-  place.cursor = SeekTag(place.hash);
   if (!has_tag()) return place;
   if (place.cursor.item().member()->text() != text) {
     place.cursor = SeekHash(place.hash);
