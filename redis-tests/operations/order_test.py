@@ -156,9 +156,10 @@ class Standalone(Pipelines, LinkedCase):
         subscribers = [self.link(port) for port in self.ports]
         for subscriber in subscribers:
             subscriber.call("SSUBSCRIBE", "news")
-        for text in (b"first", b"second"):
-            for node in self.cluster.nodes:
-                replies(self.link(node.port), ("SPUBLISH", "news", text))  # two answer MOVED
+        # One node leads the channel, and the others forward.
+        for number, node in enumerate(self.cluster.nodes * 2):
+            text = b"%d" % number
+            self.link(node.port).call("SPUBLISH", "news", text)
             self.assertEqual([subscriber.read() for subscriber in subscribers], [[b"smessage", b"news", text]] * 3)
 
 
