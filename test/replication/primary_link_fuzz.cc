@@ -6,6 +6,7 @@
 // and offset in whatever pieces they come. The link connects to a listener of this process, and is
 // handed its input directly.
 #include <algorithm>
+#include <atomic>
 #include <cctype>
 #include <cstddef>
 #include <cstdint>
@@ -46,6 +47,7 @@ class ReplicaUnderTest {
                .queue = &queue_,
                .stream = &backlog_,
                .history = &history_,
+               .received_bytes = &received_bytes_,
                .own_port = [] { return 1; },
                .tls = {},
                .data_set_goes = [] {},
@@ -106,6 +108,7 @@ class ReplicaUnderTest {
   ChangeStream backlog_{1, [](size_t /*shard*/) {}};
   Rng rng_{1};
   ReplicationHistory history_{&rng_};
+  std::atomic<uint64_t> received_bytes_{0};
   PrimaryLink link_;
 };
 
