@@ -113,16 +113,6 @@ typename CowTree<Traits>::Cursor CowTree<Traits>::At(uint64_t position) const {
   return at;
 }
 
-// As std::partition_point, which branches on each answer: half of those are mispredicted.
-template <class Slot, class Before>
-const Slot* FirstNotBefore(const Slot* slots, uint32_t count, Before&& before) {
-  for (uint32_t half = count / 2; half > 0; half = count / 2) {
-    slots += half & -static_cast<uint32_t>(before(slots[half - 1]));
-    count -= half;
-  }
-  return slots + (count > 0 && before(*slots));
-}
-
 template <class Traits>
 template <class Before>
 typename CowTree<Traits>::Cursor CowTree<Traits>::LowerBound(Before&& before) const {
@@ -134,15 +124,15 @@ typename CowTree<Traits>::Cursor CowTree<Traits>::LowerBound(Before&& before) co
     // The last child whose first item is before what is searched holds the boundary, or ends at it.
     const Child* const children = Nodes::AsBranch(node)->slots;
     const Child* const found =
-        FirstNotBefore(children + 1, node->count - 1,
-                       [&](const Child& child) { return before(child.first); }) -
+        std::partition_point(children + 1, children + node->count,
+                             [&](const Child& child) { return before(child.first); }) -
         1;
     at.steps_[level] = {node, static_cast<uint32_t>(found - children)};
     node = found->node;
     Nodes::Prefetch(node, level - 1);
   }
   const Item* const items = Nodes::AsLeaf(node)->slots;
-  const Item* const found = FirstNotBefore(items, node->count, before);
+  const Item* const found = std::partition_point(items, items + node->count, before);
   at.steps_[0] = {node, static_cast<uint32_t>(found - items)};
   if (at.at_end() && at.height_ > 1 && StepForward(at, 1)) DescendFirst(at, 1);
   return at;
