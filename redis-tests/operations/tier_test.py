@@ -258,7 +258,7 @@ class Tier(LinkedCase):
         fill(link, KEYS, SIZE)
         link.call("MSET", *(word for number in range(5000) for word in (f"{{hot}}{number}", 1)))
         self.nodes[1].call("CONFIG", "SET", "maxdisk", limit)
-        self.until(lambda: self.figure(self.nodes[1], "tier_used_bytes") < 1.1 * limit, 120)
+        self.until(lambda: self.figure(self.nodes[1], "tier_used_bytes") < 1.1 * limit, 60)
         self.assertGreater(self.figure(self.nodes[1], "tier_used_bytes"), 0.8 * limit)
 
     def test_keys_in_their_leaders_memory_go_for_a_node_with_less_room(self):
