@@ -15,7 +15,8 @@ from free_ports import free_port  # noqa: E402
 from pool_case import PoolCase, pools_of  # noqa: E402
 from server_under_test import take_flags  # noqa: E402
 
-# Under `long:` a reader that waits in vain fails its test.
+# Under `long:` and `graced:` a reader that waits in vain fails its test, since its socket gives up first.
+REPLY_TIMEOUT_S = 40
 RULES = ("pool long prefix long: fill-wait 60000", "pool brief prefix brief: fill-wait 300",
          "pool graced prefix graced: fill-wait 60000 grace 600 stale-ttl 60000")
 KEY_COUNT = 6  # so that some lie at other shards and nodes
@@ -29,7 +30,10 @@ class Fills:
     """Runs on `self.ports`, which all see the same keys."""
 
     def links(self, count):
-        return [self.link(self.ports[i % len(self.ports)]) for i in range(count)]
+        links = [self.link(self.ports[i % len(self.ports)]) for i in range(count)]
+        for link in links:
+            link.socket.settimeout(REPLY_TIMEOUT_S)
+        return links
 
     def send_waiting(self, link, *command):
         """Returns once the read has found another's lease twice, so it has not been answered the first time."""
@@ -101,7 +105,6 @@ class Fills:
             first.call("GET", key)
             self.send_waiting(second, "GET", key)
             first.call("QUIT") if number % 2 else first.close()
-            second.socket.settimeout(30)
             self.assertIsNone(second.read())
 
     def check_a_key_that_nobody_fills_stops_making_readers_wait(self):
@@ -161,7 +164,7 @@ class OneThread(Fills, PoolCase):
         port = free_port()
         self.ports = [self.single("threads 2", f"memcached-port {port}", *RULES).port]
         link = self.link(self.ports[0])
-        with socket.create_connection(("127.0.0.1", port), timeout=60) as waiter, waiter.makefile("rb") as reader:
+        with socket.create_connection(("127.0.0.1", port), REPLY_TIMEOUT_S) as waiter, waiter.makefile("rb") as reader:
             for number in range(KEY_COUNT):
                 self.expired(link, f"long:{number}")
                 link.call("GET", f"long:{number}")

@@ -19,7 +19,7 @@ constexpr int64_t kEarlyPartMax = 16;
 // How long a record remembers that its key has expired, and the key's habit.
 constexpr int64_t kExpiryKeptMs = 60'000;
 constexpr int64_t kHabitKeptMs = 3'600'000;
-// A longer key is not kept, and counts as matching every pattern.
+// A longer key is cut, and counts as matching every pattern.
 constexpr size_t kKeptKeyBytesMax = 256;
 
 // A deleted or evicted key may be meant to stay away, so its readers wait little longer than its last fill took.
@@ -108,8 +108,8 @@ FillLeases::Miss FillLeases::NoteMiss(DbIndex db, const KeyRef& key, const PoolR
   // Also a reader without the lease may fill the key, if it cannot wait.
   record.fills_until = now + kLeasesPerFillMax * rule.lease_ms();
   record.kept_until = std::max(record.kept_until, record.fills_until);
-  if (rule.stale_ttl_ms != 0 && record.key == nullptr && key.text.size() <= kKeptKeyBytesMax)
-    record.key = std::make_unique<std::string>(key.text);
+  if (rule.heeds_deletions() && record.key == nullptr)
+    record.key = std::make_unique<std::string>(key.text.substr(0, kKeptKeyBytesMax + 1));
   if (!is_leased) GrantLease(&record, rule);
   const Verdict of_others = awaited_ms() > 0 ? Verdict::kFilling : Verdict::kUnfilled;
   return {is_leased ? of_others : Verdict::kLeased, LeaseOf(db, key, record), awaited_ms()};
@@ -155,12 +155,13 @@ void FillLeases::NoteCleared(std::optional<DbIndex> db, PartitionId partition) {
 
 void FillLeases::NoteDeletedMatching(DbIndex db, std::string_view pattern) {
   matched_at_ms_ = keyspace_->now().value();
+  const auto may_match = [&](const Record& record) {
+    if (record.expired != nullptr) return GlobMatch(pattern, record.expired->key());
+    return record.key != nullptr &&
+           (record.key->size() > kKeptKeyBytesMax || GlobMatch(pattern, *record.key));
+  };
   for (auto& [name, record] : records_) {
-    if (record.db != db) continue;
-    if (record.expired != nullptr && GlobMatch(pattern, record.expired->key()))
-      DropExpired(&record);
-    if (record.key == nullptr || GlobMatch(pattern, *record.key))
-      record.suspect_until = record.fills_until;
+    if (record.db == db && may_match(record)) Invalidate(&record);
   }
 }
 

@@ -90,7 +90,7 @@ class FillLeases {
     int64_t stale_until = 0;    // the latest deadline that a suspect SET got
     int64_t kept_until = 0;
     Entry* expired = nullptr;            // owned
-    std::unique_ptr<std::string> key{};  // with `stale-ttl`, unless it is long
+    std::unique_ptr<std::string> key{};  // once missed, in a pool that heeds deletions
     DbIndex db{};
     uint32_t clear_count = 0;  // of its table, when the record was last looked at
     uint16_t awaited_ms = 0;   // the first part of the lease, in which others wait
