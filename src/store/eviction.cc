@@ -137,10 +137,10 @@ Eviction::Outcome Eviction::AskOthersToPack(Outcome outcome, size_t wanted_bytes
 }
 
 Eviction::Outcome Eviction::MeetRation() {
-  return ration_.has_value() ? EvictDownTo(ration_->key_bytes_max, true) : Outcome::kFits;
+  return ration_.has_value() ? EvictDownTo(ration_->key_bytes_max, Packs::kFirst) : Outcome::kFits;
 }
 
-Eviction::Outcome Eviction::EvictDownTo(size_t bytes_max, bool packs) {
+Eviction::Outcome Eviction::EvictDownTo(size_t bytes_max, Packs packs) {
   constexpr int kEvictionsPerLook = 8;
   const auto is_above = [&] { return RationedBytes() > bytes_max; };
   if (!is_above() || suspended_ || !may_evict()) return Outcome::kFits;
@@ -149,7 +149,9 @@ Eviction::Outcome Eviction::EvictDownTo(size_t bytes_max, bool packs) {
     const size_t before = RationedBytes();
     for (int i = 0; i < kEvictionsPerLook && is_above(); ++i) {
       if (ReclaimsGarbage(keyspace_) && !is_above()) break;
-      if (packs && packing_.PackSome(Instead::kEviction) == PackingProgress::kFreed) break;
+      if (packs == Packs::kFirst &&
+          packing_.PackSome(Instead::kEviction) == PackingProgress::kFreed)
+        break;
       is_sparing_ = spares_ != nullptr;
       const bool has_any = others_ == nullptr ? EvictOne() : EvictEither();
       is_sparing_ = false;

@@ -175,7 +175,7 @@ class Eviction {
   // counted it may do a step of that instead.
   bool EvictOne();
   // Evicts so much of the keys in memory, or what a slice allows.
-  void EvictHundredth() { EvictDownTo(RationedBytes() - RationedBytes() / 100, false); }
+  void EvictHundredth() { EvictDownTo(RationedBytes() - RationedBytes() / 100, Packs::kNothing); }
   // Shows `take` the key that would go next if any key might, and evicts nothing. False if there is none.
   using TakeVictim = std::function<void(const SampledKey& key, uint64_t hash)>;
   // `pool`: of that one only.
@@ -211,8 +211,9 @@ class Eviction {
   // Spills or evicts a key. kBehind: the disk is.
   Outcome FreeOne();
   Outcome MeetBudget(size_t wanted_bytes);
-  // Until RationedBytes are no more than this, or the slice is over. `packs`: it packs values first.
-  Outcome EvictDownTo(size_t bytes_max, bool packs);
+  // Until RationedBytes are no more than this, or the slice is over.
+  enum class Packs : bool { kNothing, kFirst };
+  Outcome EvictDownTo(size_t bytes_max, Packs packs);
   // A key of the keyspace or one of the others, whichever the policy prefers.
   bool EvictEither();
   // Frees keys of pools that are above their ceilings, within a slice. True if it is not done.

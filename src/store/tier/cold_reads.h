@@ -110,7 +110,8 @@ class ColdReads {
   };
 
   void Start(std::shared_ptr<ColdJob> job);
-  std::shared_ptr<ColdJob> JobOfTable(ColdJob::Purpose purpose, DbIndex db, PartitionId partition);
+  std::shared_ptr<ColdJob> JobOfTable(ColdJob::Purpose purpose, DbIndex db, PartitionId partition,
+                                      const PartitionTable& table);
   // The keyspace's or its twin's, whichever has rows there; null if none has.
   KeyspaceTier* HolderOf(DbIndex db, PartitionId partition) const;
   // Null if none of its keys is on disk.

@@ -74,15 +74,13 @@ size_t KeysPerPartition(const Keyspace& keyspace, const std::function<bool(Parti
 }  // namespace
 
 std::shared_ptr<ColdJob> ColdReads::JobOfTable(ColdJob::Purpose purpose, DbIndex db,
-                                               PartitionId partition) {
-  Keyspace& keyspace = tier_->keyspace();
-  const PartitionTable& table = *keyspace.TableOf(db, partition);
+                                               PartitionId partition, const PartitionTable& table) {
   auto job = std::make_shared<ColdJob>();
   job->purpose = purpose;
   job->place = {db, partition, table.cold->id};
   job->needs_values = !tier_->MayRemoveUnread(table);
   job->earliest_ms = table.cold->earliest_ms;
-  job->now = keyspace.now();
+  job->now = tier_->keyspace().now();
   return job;
 }
 
@@ -114,11 +112,12 @@ int64_t ColdReads::EarliestDeadlineMs() const {
 }
 
 void ColdReads::StartExpiry(DbIndex db, PartitionId partition) {
-  ColdTable& cold = *tier_->keyspace().TableOf(db, partition)->cold;
+  const PartitionTable& table = *tier_->keyspace().TableOf(db, partition);
+  ColdTable& cold = *table.cold;
   const bool is_due = cold.earliest_ms < tier_->keyspace().now().value();
   if (!is_due || !expiring_tables_.insert(cold.id).second) return;
   cold.earliest_new_ms = kNoColdDeadline;
-  Start(JobOfTable(ColdJob::Purpose::kExpiry, db, partition));
+  Start(JobOfTable(ColdJob::Purpose::kExpiry, db, partition, table));
 }
 
 void ColdReads::FinishExpiry(ColdJob* job) {
@@ -201,6 +200,7 @@ void ColdReads::EvictWarmKeysIfStuck() {
   if (std::exchange(put_count_, tier.put_count()) != tier.put_count()) warm_patience_.Renew();
   // Where some keys may not go, those could be all that the full disk has.
   if (!tier.is_rationed() || tier_->is_of_available() || !eviction_->MayEvictAny()) return;
+  warm_patience_.RenewIfUnasked(tier_->keyspace().now());
   if (warm_patience_.HasEnded(tier.cold_bytes(), tier_->keyspace().now()))
     eviction_->EvictHundredth();
 }
@@ -240,7 +240,7 @@ bool ColdReads::StartEvicting() {
   for (uint64_t at = keyspace.rng().Below(total); at >= weight_of(*chosen); ++chosen) {
     at -= weight_of(*chosen);
   }
-  auto job = JobOfTable(ColdJob::Purpose::kEviction, chosen->db, chosen->partition);
+  auto job = JobOfTable(ColdJob::Purpose::kEviction, chosen->db, chosen->partition, *chosen->table);
   job->policy = policy;
   job->pools = keyspace.options().pools;
   job->clock = keyspace.options().access;
@@ -301,9 +301,8 @@ void ColdReads::StartRecall() {
       TablesWithColdKeys(*tier_->keyspace().partitions().twin());
   if (tables.empty()) return;
   const TableWithRows& chosen = tables[rng.Below(tables.size())];
-  auto job = std::make_shared<ColdJob>();
-  job->purpose = ColdJob::Purpose::kRecall;
-  job->place = {chosen.db, chosen.partition, chosen.table->cold->id};
+  auto job = JobOfTable(ColdJob::Purpose::kRecall, chosen.db, chosen.partition, *chosen.table);
+  job->needs_values = true;
   job->first_hash = rng.Next();
   job->rows_goal = kRowsPerJob;
   is_recalling_ = true;

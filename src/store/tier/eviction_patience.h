@@ -14,6 +14,10 @@ class EvictionPatience {
   explicit EvictionPatience(int64_t patience_ms) : patience_ms_(patience_ms) {}
 
   void Renew() { *this = EvictionPatience(patience_ms_); }
+  // The disk has not been too full for long, so that was another time.
+  void RenewIfUnasked(UnixMs now) {
+    if (now > last_at_ + patience_ms_) Renew();
+  }
   // Call it some times a second while the disk is too full. True until Renew once it has not shrunk for long.
   bool HasEnded(uint64_t cold_bytes, UnixMs now) {
     const bool has_shrunk = cold_bytes < first_bytes_ - first_bytes_ / 128;
