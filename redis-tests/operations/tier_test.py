@@ -15,16 +15,10 @@ import unittest
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
 from cluster_under_test import ReplyError  # noqa: E402
 from disk_faults import SlowDisks  # noqa: E402
-from linked_case import LinkedCase  # noqa: E402
 from server_under_test import take_flags  # noqa: E402
-from standalone_cluster import StandaloneCluster  # noqa: E402
+from tier_case import AVAILABLE, KEYS, MEMORY, SIZE, TierCase  # noqa: E402
 from tier_keys import fill, value_of, wrong_keys  # noqa: E402
 
-SERVER = "torc-server"
-MEMORY = 48 << 20
-SIZE = 20_000
-KEYS = range(6000)
-AVAILABLE = ("cluster-available-prefix key:",)
 BACKUP = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "utils", "backup")
 
 
@@ -40,20 +34,7 @@ def files_of(node, pattern):
     return glob.glob(os.path.join(node.folder, pattern))
 
 
-class Tier(LinkedCase):
-    def start(self, *lines, partitions=64, may_be_slow=False):
-        self.cluster = StandaloneCluster(SERVER, lines=(f"cluster-partitions {partitions}", f"maxmemory {MEMORY}", *lines),
-                                         threads=(1, 2, 1))
-        self.addCleanup(self.cluster.stop)
-        self.nodes = self.cluster.nodes
-        if may_be_slow:
-            SlowDisks(self.nodes[:1], self.nodes[0].folder, "/tier/")
-        self.cluster.start_placed()
-        return self.link(self.nodes[0].standalone_port)
-
-    def figure(self, node, name):
-        return int(node.figures("INFO")[name])
-
+class Tier(TierCase):
     def key_count(self, node):
         figures = node.figures("INFO")
         return int(figures["tier_keys_on_disk"]) + int(figures["tier_keys_in_memory"])
@@ -82,8 +63,8 @@ class Tier(LinkedCase):
         key = os.path.join(self.nodes[2].folder, "key")
         with open(os.open(key, os.O_CREAT | os.O_WRONLY, 0o600), "w", encoding="ascii") as file:
             file.write("ab" * 32)
-        subprocess.run([SERVER, "--encrypt", "clusterdir", "--encryption-key-file", key], cwd=self.nodes[2].folder, check=True,
-                       stdout=subprocess.DEVNULL)
+        subprocess.run([self.server, "--encrypt", "clusterdir", "--encryption-key-file", key], cwd=self.nodes[2].folder,
+                       check=True, stdout=subprocess.DEVNULL)
         self.nodes[2].start("--encryption-key-file", key)
         self.assert_whole(self.nodes[0])
         for node in self.nodes:
@@ -234,57 +215,8 @@ class Tier(LinkedCase):
         for node in self.nodes[1:]:
             self.until(lambda: self.figure(node, "tier_used_bytes") == 0)
 
-    def test_a_full_cache_evicts_available_keys(self):
-        self.overfill(*AVAILABLE)
-
-    def test_a_full_cache_evicts_from_all_copies_and_refuses_no_write(self):
-        self.overfill()
-
-    def test_all_leaders_evict_for_the_one_node_whose_disk_is_full(self):
-        limit = 50 << 20
-        for lines in ((), AVAILABLE):
-            with self.subTest(lines):
-                link = self.start("maxdisk 1gb", "maxmemory-policy allkeys-lru", *lines)
-                fill(link, KEYS, SIZE)
-                self.nodes[1].call("CONFIG", "SET", "maxdisk", limit)
-                self.until(lambda: self.figure(self.nodes[1], "tier_used_bytes") < 1.05 * limit)
-                self.assertGreater(min(self.figure(node, "evicted_keys") for node in self.nodes), 100)
-                self.assertGreater((len(KEYS) - len(wrong_keys(link, KEYS, SIZE))) * SIZE, limit)
-                self.cluster.stop()
-
-    def test_nobody_waits_for_a_leader_whose_many_keys_are_all_in_memory(self):
-        limit = 30 << 20
-        link = self.start("maxdisk 1gb", "maxmemory-policy allkeys-lru")
-        fill(link, KEYS, SIZE)
-        link.call("MSET", *(word for number in range(5000) for word in (f"{{hot}}{number}", 1)))
-        self.nodes[1].call("CONFIG", "SET", "maxdisk", limit)
-        self.until(lambda: self.figure(self.nodes[1], "tier_used_bytes") < 1.1 * limit, 60)
-        self.assertGreater(self.figure(self.nodes[1], "tier_used_bytes"), 0.8 * limit)
-
-    def test_keys_in_their_leaders_memory_go_for_a_node_with_less_room(self):
-        limit = 8 << 20
-        link = self.start("maxdisk 1gb", "maxmemory-policy allkeys-lru", "cluster-weight 2")
-        for node in self.nodes[::2]:
-            node.call("CONFIG", "SET", "maxmemory", 3 * MEMORY)
-        fill(link, KEYS[:3000], SIZE)
-        self.until(lambda: self.figure(self.nodes[1], "tier_used_bytes") > 1.5 * limit)
-        self.nodes[1].call("CONFIG", "SET", "maxdisk", limit)
-        self.until(lambda: self.figure(self.nodes[1], "tier_used_bytes") < 1.1 * limit, 120)
-        self.assertGreater(link.call("DBSIZE"), 1500)
-
-    def overfill(self, *lines):
-        limit = 70 << 20
-        link = self.start(f"maxdisk {limit}", "maxmemory-policy allkeys-lru", *lines)
-        keys = range(2 * len(KEYS))
-        fill(link, keys, SIZE)
-        # All nodes have the same keys, but not equally many of them in memory. The fullest disk decides how many stay.
-        self.until(lambda: max(self.figure(node, "tier_used_bytes") for node in self.nodes) < 1.1 * limit)
-        self.assertGreater(max(self.figure(node, "tier_used_bytes") for node in self.nodes), 0.8 * limit)
-        self.until(lambda: min(self.figure(node, "evicted_keys") for node in self.nodes) > 100)
-        self.assertLess(len(wrong_keys(link, keys[-500:], SIZE)), 50)
-
 
 if __name__ == "__main__":
     for server in take_flags(sys.argv, "--server"):
-        SERVER = os.path.abspath(server)
+        TierCase.server = os.path.abspath(server)
     unittest.main(verbosity=2, warnings="ignore")
