@@ -82,13 +82,17 @@ PackingUrge PackingPace::Urge() const {
           .takes_hot = is_forced};
 }
 
+// A pause between two bursts is no time to pack values anew: most of them will be evicted or replaced.
 bool PackingPace::IsQuiet(int64_t passed_ns) {
   constexpr int64_t kQuietNsPerEvent = 1'000'000;
+  constexpr int64_t kQuietNsMin = 1'000'000'000;
   uint64_t count = 0;
   for (const Keyspace* each : BothKeyspaces(keyspace_))
     count += each->stats().hits + each->stats().misses + each->stats().changes;
-  return count - std::exchange(last_event_count_, count) <=
-         static_cast<uint64_t>(passed_ns / kQuietNsPerEvent);
+  const bool was_busy = count - std::exchange(last_event_count_, count) >
+                        static_cast<uint64_t>(passed_ns / kQuietNsPerEvent);
+  quiet_ns_ = was_busy ? 0 : quiet_ns_ + passed_ns;
+  return quiet_ns_ >= kQuietNsMin;
 }
 
 // No key is evicted because others are read.

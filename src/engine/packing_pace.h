@@ -41,7 +41,7 @@ class PackingPace {
   size_t DataBytes() const;
   size_t SavedBytes() const;
   bool IsMemoryWanted(size_t shard_count) const;
-  // Whether the shard has had next to nothing to do since the last call.
+  // Whether the shard has had next to nothing to do for a second. Once a tick.
   bool IsQuiet(int64_t passed_ns);
   size_t RoomForHotBytes(size_t free_bytes, size_t shard_count) const;
   int64_t PercentOfTime(size_t free_bytes) const;
@@ -60,6 +60,7 @@ class PackingPace {
   bool copies_come_first_ = false;  // by turns
   int64_t allowance_ns_ = 0;        // what may still be spent until the next tick
   int64_t last_tick_ns_ = 0;
+  int64_t quiet_ns_ = 0;  // since the last tick that was not quiet
   int64_t longest_slice_ns_ = 0;
   size_t sliced_bytes_ = SIZE_MAX;  // DataBytes after the last slice
   uint64_t last_event_count_ = 0;

@@ -100,6 +100,24 @@ TEST_CASE("values are packed before a write is refused or a key evicted, without
   }
 }
 
+TEST_CASE("what was packed in a hurry is packed anew at rest, but not between bursts") {
+  PackingBench bench;
+  bench.Allow(3 * kPackingMb);
+  REQUIRE(bench.SetRows(8000) == 8000);
+  const auto is_thorough = [&] {
+    Keyspace& keyspace = bench.keyspace();
+    return keyspace.Peek(DbIndex(), keyspace.Ref("row:4000")).entry->packing().is_thorough != 0;
+  };
+  for (int tick = 0; tick < 50; ++tick) {
+    for (int i = 0; i < 500 && tick % 7 == 0; ++i) bench.Get("none");
+    bench.Pass(100);
+  }
+  REQUIRE(bench.IsPacked("row:4000"));
+  CHECK(!is_thorough());
+  bench.PassSeconds(5);
+  CHECK(is_thorough());
+}
+
 TEST_CASE("maxmemory holds under noeviction, whether or not the values shrink") {
   for (const bool shrinks : {true, false}) {
     CAPTURE(shrinks);
