@@ -23,9 +23,9 @@ inline void PrefetchLine(const void* address) {
 }
 
 // Reads the line, which must be there to read. A processor drops prefetches when many are under way,
-// and never a load.
+// and never a load. It is atomic because a block may begin with a count that other threads change.
 inline void TouchLine(const void* address) {
-  [[maybe_unused]] const char byte = *static_cast<const volatile char*>(address);
+  __atomic_load_n(static_cast<const volatile char*>(address), __ATOMIC_RELAXED);
 }
 
 // Of each of these small blocks the first two lines, which is all of most: for a walk that takes a
