@@ -166,6 +166,8 @@ class Members(ClusterTest):
         # They are looked at ten times a second, and a cluster may be founded between two looks.
         self.until(lambda: {link[link.index(b"node") + 1] for link in first.call("CLUSTER", "LINKS")} == names,
                    shown=lambda: str(first.call("CLUSTER", "LINKS")))
+        self.until(lambda: int(first.figures("INFO")["cluster_connections"]) == len(first.call("CLUSTER", "LINKS")))
+        self.until(lambda: int(first.figures("INFO")["mem_cluster_links"]) > 0)
 
 
 class Announced(ClusterTest):

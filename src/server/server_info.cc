@@ -9,6 +9,7 @@
 #include <cstdio>
 
 #include "base/ids.h"
+#include "command/cluster/cluster_interface.h"
 #include "server/info_compat.h"
 #include "server/server.h"
 #include "torc/version.h"
@@ -116,7 +117,8 @@ void Server::InfoClients(InfoWriter& out) {
     peaks.Include(loop->clients().recent_peaks());
   }
   out.Field("connected_clients", uint64_t{count - std::min(count, replication_->replica_count())});
-  out.Field("cluster_connections", 0);
+  const ClusterInterface* const cluster = shard_loop_->shard().services().cluster;
+  out.Field("cluster_connections", uint64_t{cluster == nullptr ? 0 : cluster->links().size()});
   out.Field("maxclients", options_.clients_max);
   out.Field("client_recent_max_input_buffer", uint64_t{peaks.input_bytes});
   out.Field("client_recent_max_output_buffer", uint64_t{peaks.output_bytes});

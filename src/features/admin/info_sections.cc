@@ -136,6 +136,14 @@ void PackingFields(InfoWriter& out, const Services& services) {
   out.Field("packing_in_progress", has_work ? 1 : 0);
 }
 
+uint64_t BytesOfClusterLinks(const Services& services) {
+  if (services.cluster == nullptr) return 0;
+  uint64_t bytes = 0;
+  for (const ClusterLinkView& link : services.cluster->links())
+    bytes += link.send_buffer_allocated_bytes;
+  return bytes;
+}
+
 void MemorySection(InfoWriter& out, const Services& services) {
   const AllocatorStats allocator = ReadAllocatorStats();
   const size_t used = allocator.allocated_bytes;
@@ -166,7 +174,7 @@ void MemorySection(InfoWriter& out, const Services& services) {
     Zeros(out, {"mem_aof_buffer", "mem_replication_backlog", "mem_total_replication_buffers",
                 "mem_clients_slaves"});
   }
-  Zeros(out, {"mem_cluster_links"});
+  out.Field("mem_cluster_links", BytesOfClusterLinks(services));
   out.Field("mem_cluster_copies", Sum(services, [](const Keyspace& keyspace) {
               const Keyspace* const copies = keyspace.partitions().twin();
               return uint64_t{copies == nullptr ? 0 : copies->usage().data_bytes()};

@@ -79,6 +79,7 @@ struct MemoryFigures {
   size_t client_bytes = 0;
   size_t backlog_bytes = 0;
   size_t replica_bytes = 0;
+  size_t link_bytes = 0;
   size_t log_bytes = 0;
   size_t script_bytes = 0;
   size_t function_bytes = 0;
@@ -87,8 +88,8 @@ struct MemoryFigures {
   FiguresByType by_type;
 
   size_t overhead_bytes() const {
-    return startup_bytes + table_bytes + client_bytes + backlog_bytes + replica_bytes + log_bytes +
-           script_bytes + function_bytes;
+    return startup_bytes + table_bytes + client_bytes + backlog_bytes + replica_bytes + link_bytes +
+           log_bytes + script_bytes + function_bytes;
   }
   size_t dataset_bytes() const {
     return allocator.allocated_bytes - std::min(allocator.allocated_bytes, overhead_bytes());
@@ -110,6 +111,7 @@ void TakeFromInfo(const Services& services, MemoryFigures* figures) {
   };
   figures->allocator = LastAllocatorStats();
   figures->client_bytes = number("mem_clients_normal");
+  figures->link_bytes = number("mem_cluster_links");
   figures->backlog_bytes = number("mem_replication_backlog");
   figures->replica_bytes = number("mem_clients_slaves");
   figures->log_bytes = number("mem_aof_buffer");
@@ -217,7 +219,7 @@ void MemoryStats(CommandContext& context, ArgCursor /*args*/) {
   Number(reply, "replication.backlog", figures.backlog_bytes);
   Number(reply, "clients.slaves", figures.replica_bytes);
   Number(reply, "clients.normal", figures.client_bytes);
-  Number(reply, "cluster.links", 0);
+  Number(reply, "cluster.links", figures.link_bytes);
   Number(reply, "aof.buffer", figures.log_bytes);
   Number(reply, "lua.caches", figures.script_bytes);
   Number(reply, "functions.caches", figures.function_bytes);
