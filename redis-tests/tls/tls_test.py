@@ -3,11 +3,12 @@
 openssl s_client and redis-cli. Certificates are made for the run.
 
 Run against any server:   tls_test.py [--server PATH] [--without TEST]… [unittest's arguments]
-redis-server waits for the rest of a handshake for ever, and takes a key that does not fit: with it, leave out
+redis-server waits for the rest of a handshake for ever, and takes a key that does not fit: with it, leave out Storm,
 test_half_a_handshake_ends_after_a_while_and_holds_up_nobody and test_a_key_of_another_certificate_is_refused.
 """
 import os
 import shutil
+import signal
 import socket
 import ssl
 import subprocess
@@ -170,6 +171,25 @@ class Handshakes(TlsTest):
         deadline = time.monotonic() + TIMEOUT_S
         while "connected_clients:1" not in self.plain("INFO", "clients").split():
             self.assertLess(time.monotonic(), deadline)
+
+
+class Storm(TlsTest):
+    settings = ("--threads", "1")
+
+    def test_a_connected_client_does_not_wait_for_all_new_ones(self):
+        connected, newcomers, outgoing = self.connect(), [self.raw() for _ in range(200)], ssl.MemoryBIO()
+        with self.assertRaises(ssl.SSLWantReadError):
+            self.context().wrap_bio(ssl.MemoryBIO(), outgoing).do_handshake()
+        hello = outgoing.read()
+        self.assert_lives()  # so all before it are accepted
+        self.server.process.send_signal(signal.SIGSTOP)
+        os.waitpid(self.server.process.pid, os.WUNTRACED)
+        for newcomer in newcomers:
+            newcomer.sendall(hello)
+        connected.sendall(b"CLIENT KILL TYPE normal\r\n")
+        self.server.process.send_signal(signal.SIGCONT)
+        self.assertRegex(connected.recv(100), rb"^:20[01]\r\n")
+        self.assertLess(sum(newcomer.recv(1) != b"" for newcomer in newcomers), len(newcomers) / 2)
 
 
 class Traffic(TlsTest):

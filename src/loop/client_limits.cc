@@ -100,14 +100,17 @@ void ClientLimits::LimitReplies(Connection& connection, size_t read_bytes_max) c
 bool ClientLimits::IsOverTime(const Connection& connection, bool waits) const {
   const Session& session = connection.session();
   const int64_t now_ms = shard_->now().value();
-  const int64_t age_ms = now_ms - session.created_unix_ms;
+  // The time for which its TLS hello has waited here is not the client's.
+  const int64_t began_ms = session.created_unix_ms + connection.stream().HelloWaitedMs();
+  const int64_t age_ms = now_ms - began_ms;
   if (!session.authenticated && age_ms > kUnauthenticatedMsMax) return true;
   if (connection.stream().handshaking() && age_ms > kHandshakeMsMax) return true;
   waits |= session.blocked != nullptr || IsCoordinated(session) ||
            session.subscriptions != nullptr || session.monitor || IsReplica(session) ||
            session.replies.awaited() > 0 || session.forward_round != 0;
   if (options_->timeout_s == 0 || waits) return false;
-  const int64_t active_ms = std::max(session.last_used_unix_ms, connection.traffic.moved_at_ms());
+  const int64_t active_ms =
+      std::max({began_ms, session.last_used_unix_ms, connection.traffic.moved_at_ms()});
   if (now_ms - active_ms <= options_->timeout_s * 1000) return false;
   Log(LogLevel::kVerbose, "Closing idle client");
   return true;

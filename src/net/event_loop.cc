@@ -77,8 +77,11 @@ EventLoop::~EventLoop() {
 void EventLoop::RunOnce(Wait wait) {
   ++state_->turn;
   const bool has_streams = state_->reader.BeginTurn();
-  if (!has_streams) uv_run(&state_->loop, wait == Wait::kForEvent ? UV_RUN_ONCE : UV_RUN_NOWAIT);
+  const bool waits = wait == Wait::kForEvent && state_->hellos.empty();
+  if (!has_streams) uv_run(&state_->loop, waits ? UV_RUN_ONCE : UV_RUN_NOWAIT);
   state_->reader.ReadSome();
+  if (!state_->hellos.empty()) [[unlikely]]
+    state_->hellos.AnswerSome();
   state_->is_reading.store(false, std::memory_order_release);
 }
 

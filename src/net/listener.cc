@@ -109,7 +109,7 @@ struct Listener::State {
   }
 
   static void OnReadable(uv_poll_t* handle, int /*status*/, int /*events*/) {
-    constexpr int kAcceptsMax = 1000;  // before others have their turn
+    constexpr int kAcceptsMax = 64;  // before others have their turn: some 2 ms
     auto* const state = static_cast<State*>(handle->data);
     for (int i = 0; i < kAcceptsMax && state->descriptor >= 0; ++i) {
       const int accepted =

@@ -98,6 +98,8 @@ void StreamState::OnRead(uv_stream_t* stream, ssize_t size_bytes, const uv_buf_t
   const auto count = static_cast<size_t>(size_bytes);
   state->turn_bytes += count;
   state->last_read_bytes = count;
+  if (state->owes_first_answer && state->shares_reads) [[unlikely]]
+    return state->loop->hellos.Add(state, {buf->base, count});
   if (state->tls != nullptr) return state->OnCiphertext({buf->base, count});
   if (state->into_arena) state->loop->arena.Take(count);
   state->handler->OnRead({buf->base, count});
@@ -115,6 +117,7 @@ void StreamState::OnWritten(uv_write_t* request, int result) {
 void Stream::Closer::operator()(State* state) const {
   state->handler = nullptr;
   if (state->is_gathered) state->loop->reader.Forget(state);
+  if (state->hello != nullptr) state->hello->stream = nullptr;
   if (state->tls != nullptr) {
     state->tls->SayClosed();
     state->SendSealed();

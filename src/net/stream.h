@@ -81,8 +81,9 @@ class Stream {
   // Lets another handler be attached. Only while reading is paused and nothing is being written.
   void Detach();
   void StartReading();
-  // Small reads may share a system call with those of other streams (EventLoop::ReadJointly), at the
-  // end of RunOnce. Its owner's callbacks must not pause, or change the ReadTarget of, others.
+  // It is one of many clients. Small reads may share a system call with those of other streams
+  // (EventLoop::ReadJointly), at the end of RunOnce, and a TLS hello waits its turn (hello_queue.h).
+  // Its owner's callbacks must not pause, or change the ReadTarget of, others.
   void ShareReads();
   // Stops reading until StartReading; what the peer sends waits in the kernel, and then in the
   // peer.
@@ -118,6 +119,8 @@ class Stream {
   bool encrypted() const;
   // Nothing was read yet, and nothing can be sealed, until the handshake is done.
   bool handshaking() const;
+  // How long its hello has waited behind those of others.
+  int64_t HelloWaitedMs() const;
   // Of the certificate that the peer has shown; from OnSecured on.
   CertificateNames PeerNames() const;
   // Encrypts for sending: the ciphertext joins `sealed`, which goes out by TryWrite or other means,

@@ -59,12 +59,15 @@ struct StreamState {
   std::unique_ptr<TlsSession> tls;       // null: plain
   std::unique_ptr<ProxiedPeer> proxied;  // null: the peer is the socket's
   StreamHandler* handler = nullptr;      // null before Attach and after Close
+  Hello* hello = nullptr;                // in the loop's HelloQueue; null: none is
+  int64_t hello_waited_us = 0;           // there, before
   uint64_t turn = 0;                     // the RunOnce that turn_bytes belongs to
   size_t turn_bytes = 0;                 // read within it
   size_t last_read_bytes = 0;
   bool shares_reads = false;
-  bool is_gathered = false;  // the loop's JointReader has it
-  bool into_arena = false;   // where the read under way goes
+  bool owes_first_answer = false;  // to a TLS client
+  bool is_gathered = false;        // the loop's JointReader has it
+  bool into_arena = false;         // where the read under way goes
   bool reading = false;
   bool ended = false;  // OnEnd was said
 };

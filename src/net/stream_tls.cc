@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "net/clock.h"
 #include "net/stream_state.h"
 
 namespace torc {
@@ -57,6 +58,7 @@ void StreamState::OnCiphertext(std::string_view ciphertext) {
 void StreamState::SendSealed() {
   Buffer& sealed = tls->sealed();
   if (sealed.empty()) return;
+  owes_first_answer = false;
   if (uv_stream_get_write_queue_size(stream()) > 0) {
     // It goes when what is under way has gone.
     if (sealed.size() > kUnsentBytesMax) End({.error = "the peer reads nothing"});
@@ -78,6 +80,7 @@ void StreamState::SendSealed() {
 void Stream::StartTls(const TlsContext& context) {
   TORC_CHECK(!reading(), "TLS begins with the first byte");
   state_->tls = std::make_unique<TlsSession>(context, TlsSide::kServer);
+  state_->owes_first_answer = true;
 }
 
 void Stream::ConnectTls(const TlsContext& context) {
@@ -99,6 +102,13 @@ bool Stream::encrypted() const {
 
 bool Stream::handshaking() const {
   return encrypted() && state_->tls->handshaking();
+}
+
+int64_t Stream::HelloWaitedMs() const {
+  if (!encrypted()) return 0;
+  const int64_t present_us =
+      state_->hello == nullptr ? 0 : MonotonicNow() - state_->hello->arrived_at;
+  return (state_->hello_waited_us + present_us) / 1000;
 }
 
 CertificateNames Stream::PeerNames() const {

@@ -17,6 +17,7 @@
 
 #include "net/address_book.h"
 #include "net/event_loop.h"
+#include "net/hello_queue.h"
 #include "net/joint_reader.h"
 #include "net/read_arena.h"
 #include "torc/status.h"
@@ -36,6 +37,7 @@ struct EventLoop::State {
   std::vector<std::function<void()>> posted;  // guarded by posted_mutex
   ReadArena arena;
   JointReader reader{&arena};
+  HelloQueue hellos;
   std::vector<char> ciphertext;  // where TLS streams read into; empty until there is one
   uint64_t turn = 0;             // counts RunOnce
   std::shared_ptr<AddressBook> address_book = AddressBook::OfProcess();

@@ -38,6 +38,9 @@ bool Stream::peer_is_local() const {
 bool Stream::encrypted() const {
   return false;
 }
+int64_t Stream::HelloWaitedMs() const {
+  return 0;
+}
 bool Stream::handshaking() const {
   return false;
 }
