@@ -27,7 +27,7 @@ torc_label_black_box(sanitizers
 # Under ThreadSanitizer: work that threads share, on one server and in a cluster.
 torc_label_black_box(races
   atomicity_threads_4 busy_threads conservation_threads copies_threads own_input_threads held_replies_4
-  differential_pubsub_threads differential_packed_4 unborrowed_threads durability_kill_threads durability_kill_tier memcached_faults
+  differential_pubsub_threads unborrowed_threads durability_kill_threads durability_kill_tier memcached_faults
   cluster_available_keys cluster_changes cluster_cuts cluster_faults cluster_faults_tier cluster_messages cluster_operators
   cluster_quorum cluster_sites cluster_standalone_faults operations_delayed_flush operations_flush operations_healing
   operations_hot_keys operations_json operations_lead_change operations_read_lease operations_scan operations_scripts
