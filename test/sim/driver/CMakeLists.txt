@@ -5,7 +5,7 @@ list(FILTER sources EXCLUDE REGEX "_(test|main)\\.cc$")
 # would fetch them from that room's library, with all that they were compiled together with.
 file(GLOB net_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/net/*.cc)
 list(FILTER net_sources EXCLUDE REGEX
-  "/(connector|event_loop|joint_reader|listener|loop_watch|signal_watcher|stream|stream_peek|stream_tls|timer)\\.cc$")
+  "/(connector|event_loop|hello_queue|joint_reader|listener|loop_watch|signal_watcher|stream|stream_peek|stream_tls|timer)\\.cc$")
 add_library(torc_driver_sim OBJECT ${sources} ${net_sources} ${PROJECT_SOURCE_DIR}/test/support/resp_reader.cc)
 torc_compile_like_server(torc_driver_sim COMMANDS)
 target_link_libraries(torc_driver_sim PUBLIC torc_loop torc_sim_disk)
