@@ -7,6 +7,7 @@ import concurrent.futures
 import os
 import socket
 import sys
+import threading
 import unittest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "support"))
@@ -19,21 +20,26 @@ SERVER = "torc-server"
 MB = 1 << 20
 PAGE = b"p" * MB
 PAGES = [f"page:{i}" for i in range(8)]
+ONE_PAGE = b"$%d\r\n%s\r\n" % (MB, PAGE)
+ALL_PAGES = b"*%d\r\n" % len(PAGES) + ONE_PAGE * len(PAGES)
 
 
 def number_in(link, name):
     return int(link.call("INFO", "everything").split(f"\n{name}:".encode())[1].split()[0])
 
 
-def receive(link, size):
-    """As fast as they come. Returns the last bytes."""
-    room = bytearray(4 * MB)
-    while size > 0:
-        count = link.socket.recv_into(room, min(size, len(room)))
+def receives(link, expected):
+    """Whether these bytes come next. It takes them as fast as they come, and in little memory: new pages may be so slow
+    that the server takes it for a client that does not read."""
+    room, at = bytearray(64 << 10), 0
+    while at < len(expected):
+        count = link.socket.recv_into(room, min(len(expected) - at, len(room)))
         if count == 0:
             raise ConnectionError("the server closed the connection")
-        size -= count
-    return bytes(room[:count])[-2:]
+        if not expected.startswith(memoryview(room)[:count], at):
+            return False
+        at += count
+    return True
 
 
 class Readers:
@@ -58,15 +64,25 @@ class Readers:
         for port in self.ports[-2:]:
             link = self.link(port)
             link.send(*(("GET", PAGES[i % len(PAGES)]) for i in range(200)))
-            self.assertEqual(receive(link, 200 * len(b"$%d\r\n%s\r\n" % (MB, PAGE))), b"\r\n")
+            self.assertTrue(all(receives(link, ONE_PAGE) for _ in range(200)))
             self.assertEqual(link.call("PING"), "PONG")
 
-    def test_a_crowd_of_large_reads_is_answered(self):
+    def read_in_a_crowd(self, read_count=1, meanwhile=lambda: None):
         links = [self.link(self.ports[-1]) for _ in range(16)]
-        for link in links:
-            link.send(("MGET", *PAGES))
+        ready = threading.Barrier(len(links) + 1)
+
+        def ask(link):
+            ready.wait()
+            link.send(*[("MGET", *PAGES)] * read_count)
+            return all(receives(link, ALL_PAGES) for _ in range(read_count))
         with concurrent.futures.ThreadPoolExecutor(len(links)) as pool:
-            self.assertEqual(set(pool.map(lambda link: link.read() == [PAGE] * len(PAGES), links)), {True})
+            results = pool.map(ask, links)
+            ready.wait()
+            meanwhile()
+            self.assertEqual(set(results), {True})
+
+    def test_a_crowd_of_large_reads_is_answered(self):
+        self.read_in_a_crowd()
 
     def test_a_read_beyond_the_allowance_gets_an_error(self):
         for port in self.ports[-2:]:
@@ -80,7 +96,7 @@ class OneThread(Readers, LinkedCase):
     threads = 1
 
     def setUp(self):
-        server = Server(SERVER, "--threads", str(self.threads))
+        server = Server(SERVER, "--threads", str(self.threads), "--enable-debug-command", "yes")
         self.addCleanup(server.stop)
         self.ports = [server.port] * 2
         self.fill()
@@ -93,6 +109,9 @@ class OneThread(Readers, LinkedCase):
         self.until(lambda: number_in(self.control, "evicted_clients") > 0)
         self.until(lambda: number_in(self.control, "mem_clients_unread") < 2 * share)
         self.assertEqual(self.control.call("GET", PAGES[1]), PAGE)
+
+    def test_clients_that_wait_behind_slow_commands_are_not_taken_for_ones_that_do_not_read(self):
+        self.read_in_a_crowd(3, lambda: [self.control.call("DEBUG", "SLEEP", 0.6) for _ in range(6)])
 
     def test_one_client_may_send_its_whole_pipeline_before_it_reads(self):
         link = self.link(self.ports[0])

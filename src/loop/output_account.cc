@@ -15,6 +15,10 @@ bool MayMakeMuchOutput(const PreparedCommand& prepared) {
                                 command->Has(kMayReplicate) || RunsScript(*command));
 }
 
+bool GetsMessages(const Session& session) {
+  return session.subscriptions != nullptr || session.monitor;
+}
+
 }  // namespace
 
 OutputAccount::OutputAccount(EventLoop* loop, Shard* shard, const ServerOptions* options,
@@ -92,23 +96,30 @@ bool OutputAccount::Relieve() {
 // Those that do not read go first, and of each kind the largest.
 void OutputAccount::CloseHolders(int64_t now_ms) {
   std::vector<Connection*> holders;
+  size_t largest_bytes = 0;
   clients_->VisitSome(clients_->size(), [&](Connection& connection) {
     if (connection.counted_unread_bytes == 0) return;
     connection.LookAtTraffic(now_ms);
     clients_->Count(&connection);
     holders.push_back(&connection);
+    largest_bytes = std::max(largest_bytes, connection.counted_unread_bytes);
   });
-  const auto is_stalled = [=](const Connection* one) {
-    return one->traffic.StalledMs(now_ms) >= kStalledMs;
+  const auto is_stalled = [this](const Connection* one) {
+    return one->traffic.StalledMs(polled_at_ms_) >= kStalledMs;
   };
   std::ranges::stable_sort(holders, std::greater(), [&](const Connection* one) {
     return std::pair(is_stalled(one), one->counted_unread_bytes);
   });
-  const bool is_patient = now_ms - spent_since_ms_ < kPatienceMs;
+  const bool is_patient = polled_at_ms_ - spent_since_ms_ < kPatienceMs;
+  // Before its reads wait, a shard may have the allowance and one reply, whatever the others have.
+  const size_t own_bytes_max = allowed_bytes_ + largest_bytes;
   for (Connection* holder : holders) {
+    const bool may_read_on = is_patient && !is_stalled(holder);
+    if (may_read_on && !GetsMessages(holder->session()) &&
+        clients_->unread_bytes() <= own_bytes_max)
+      continue;
     // Messages and the replies that are under way cannot be held back.
-    const size_t borne_bytes =
-        is_patient && !is_stalled(holder) ? 2 * allowed_bytes_ : allowed_bytes_;
+    const size_t borne_bytes = may_read_on ? 2 * allowed_bytes_ : allowed_bytes_;
     if (!IsOverdrawn() || total_bytes() <= borne_bytes) return;
     // Small replies that are being read leave by themselves.
     if (!is_stalled(holder) && holder->counted_unread_bytes < ReplyQueue::kLargeBytes) return;

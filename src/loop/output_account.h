@@ -7,9 +7,11 @@
 // spent, all reads wait, and clients that do not read are closed. It is off without maxmemory, and
 // where maxmemory-clients sets a limit instead.
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "command/prepared_command.h"
@@ -36,6 +38,12 @@ class OutputAccount {
   // The account is one for the clients of all these tables, among them the own.
   void Share(std::vector<const ClientTable*> tables);
 
+  // The event loop has just written what the sockets would take. Clients are judged as of then, since
+  // they could get nothing while the shard was lent or ran a slow command.
+  void NotePolled(int64_t now_ms) {
+    const int64_t gap_ms = now_ms - std::exchange(polled_at_ms_, now_ms);
+    if (gap_ms >= kStalledMs) spent_since_ms_ = std::min(spent_since_ms_ + gap_ms, now_ms);
+  }
   // Takes up changed settings; before commands run.
   void BeginTurn();
   // Takes up how much the keys leave free; at each tick.
@@ -77,6 +85,7 @@ class OutputAccount {
   size_t allowed_bytes_ = 0;
   bool is_spent_ = false;
   int64_t spent_since_ms_ = 0;
+  int64_t polled_at_ms_ = 0;
   int64_t closes_at_ms_ = 0;
 };
 

@@ -223,6 +223,7 @@ bool ShardLoop::Turn() {
 
 void ShardLoop::BeginTurn() {
   shard_->BeginTurn();
+  output_.NotePolled(shard_->now().value());
   if (log_.BeginTurn(shard_->now())) held_.ReleaseHeld();
   const bool has_cold_news = HasColdReads(*shard_);
   if (has_cold_news) [[unlikely]] {
