@@ -103,10 +103,20 @@ class Cache(Names, LinkedCase):
             self.assertNotIn("sess:", metrics)
 
 
+def has_members_key(node):
+    """Nodes get it a moment after the cluster has formed."""
+    files = filter(pathlib.Path.is_file, pathlib.Path(node.folder, "clusterdir").rglob("*"))
+    try:
+        return any(b"member-key" in path.read_bytes() for path in files)
+    except FileNotFoundError:  # it was replaced meanwhile
+        return False
+
+
 class Password(LinkedCase):
     def setUp(self):
         self.cluster = ShippedCluster(SERVER, "cluster.conf")
         self.addCleanup(self.cluster.stop)
+        self.until(lambda: all(map(has_members_key, self.cluster.nodes)))
         self.admin = self.link(self.cluster.port)
         self.admin.call("CONFIG", "SET", "requirepass", "first")
 

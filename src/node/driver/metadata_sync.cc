@@ -127,11 +127,14 @@ void MetadataSync::PublishUserNote(MonoUs now) {
   node.Request(note, context_->Now());
 }
 
+// Only the leader does, or a node that stops at once could keep a key that another's replaces.
 void MetadataSync::ProposeMemberKey(MonoUs now) {
   Node& node = *context_->node;
   const TopologyState& topology = node.topology();
-  if (context_->authenticator != nullptr || now < key_at_ || topology.Find(node.id()) == nullptr ||
-      RecordedVersion(topology) < kFeatureNodePasses.since || !MemberKeyOf(topology).empty())
+  const Replica* const replica = node.groups().Find(kTopologyGroup);
+  if (context_->authenticator != nullptr || now < key_at_ || replica == nullptr ||
+      replica->role() != Role::kPrimary || RecordedVersion(topology) < kFeatureNodePasses.since ||
+      !MemberKeyOf(topology).empty())
     return;
   key_at_ = now + kRepeatNoteUs;
   node.Request({.kind = TopologyCommand::Kind::kSetPolicy,
