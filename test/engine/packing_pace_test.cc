@@ -102,8 +102,10 @@ TEST_CASE("values are packed before a write is refused or a key evicted, without
 
 TEST_CASE("what was packed in a hurry is packed anew at rest, but not between bursts") {
   PackingBench bench;
+  bench.Run({"CONFIG", "SET", "maxmemory-policy", "allkeys-lru"});
   bench.Allow(3 * kPackingMb);
-  REQUIRE(bench.SetRows(8000) == 8000);
+  bench.SetRows(8000);
+  REQUIRE(bench.keyspace().usage().key_count() == 8000);
   const auto is_thorough = [&] {
     Keyspace& keyspace = bench.keyspace();
     return keyspace.Peek(DbIndex(), keyspace.Ref("row:4000")).entry->packing().is_thorough != 0;
