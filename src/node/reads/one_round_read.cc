@@ -107,6 +107,7 @@ bool OneRoundRead::BeginRound(MonoUs now) {
   if (++round_count_ > kReadRoundsMax) return false;
   first_serial_ += parts_.size();
   parts_.clear();
+  ClaimAnswers(answer_bytes_ = 0);
   part_of_key_.clear();
   part_of_key_.reserve(key_count());
   for (size_t i = 0; i < key_count(); ++i) {
@@ -149,6 +150,8 @@ void OneRoundRead::Receive(CallMessage&& answer) {
   --awaited_count_;
   Words& replies = parts_[index].replies.emplace(std::move(answer.answers));
   if (replies.empty()) replies.emplace_back();
+  for (const std::string& reply : replies) answer_bytes_ += reply.size();
+  ClaimAnswers(answer_bytes_);
   if (const std::optional<NotedReply> noted = ParseNotedReply(replies[0])) {
     has_failed_ |= !queue_.empty();
     std::ranges::copy(noted->note.taken, std::back_inserter(fill_note_.taken));
@@ -164,6 +167,11 @@ void OneRoundRead::Receive(CallMessage&& answer) {
   // A single node has read at one instant anyway.
   const bool held_at_start = parts_.size() == 1 || LeastLocalUs(age_us) > now - began_at_ + 1;
   needs_round_ |= answer.verdict != kOk || !held_at_start;
+}
+
+void OneRoundRead::ClaimAnswers(size_t bytes) {
+  constexpr size_t kClaimedBytesMin = size_t{16} << 10;  // all threads share the count
+  claim_.Set(bytes < kClaimedBytesMin ? 0 : bytes);
 }
 
 bool OneRoundRead::AwaitsOnlyLiveNodes() const {
@@ -231,11 +239,14 @@ bool OneRoundRead::Merge() {
     bytes += part.replies->front().size();
   }
   std::string& reply = replies_.emplace_back(EncodedArrayHead(part_of_key_.size()));
+  ClaimAnswers(2 * bytes);
   reply.reserve(bytes);
   for (const uint16_t part : part_of_key_) {
     reply.append(elements[part].back());
     elements[part].pop_back();
   }
+  parts_.clear();
+  ClaimAnswers(bytes);
   return true;
 }
 

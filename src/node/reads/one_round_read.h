@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "base/memory.h"
 #include "node/reads/local_reads.h"
 
 namespace torc::cluster {
@@ -57,10 +58,13 @@ class OneRoundRead {
   bool AwaitsOnlyLiveNodes() const;
   bool Merge();
   bool MergeQueue();
+  // Large answers must not count against maxmemory, or a crowd of reads would evict keys.
+  void ClaimAnswers(size_t bytes);
   size_t key_count() const { return queue_.empty() ? args_->size() - 1 : queue_.size(); }
   const std::string& KeyAt(size_t index) const;
   void AddKeyTo(Part* part, size_t index) const;
 
+  TransitClaim claim_;  // first, so that it outlives what it stands for
   LocalReads* reads_;
   CallLink* link_;
   TxnId id_;
@@ -82,6 +86,7 @@ class OneRoundRead {
   bool has_failed_ = false;
   FillNote fill_note_;
   Words replies_;
+  size_t answer_bytes_ = 0;  // of this round
 };
 
 }  // namespace torc::cluster
