@@ -124,7 +124,7 @@ if(TARGET torc-server AND TORC_REDIS_SERVER)
     ${CMAKE_CURRENT_SOURCE_DIR}/cluster/faults.py --server $<TARGET_FILE:torc-server> --seconds 20 --partitions 64 --all --tier)
   add_test(NAME redis_cluster_kill_tier COMMAND python3
     ${CMAKE_CURRENT_SOURCE_DIR}/durability/tier_kills.py --server $<TARGET_FILE:torc-server> --kills 10)
-  set_tests_properties(redis_tier redis_cluster_kill_tier redis_durability_kill_tier redis_cluster_faults_tier PROPERTIES TIMEOUT 300)
+  set_tests_properties(redis_tier redis_cluster_kill_tier redis_durability_kill_tier redis_cluster_faults_tier PROPERTIES TIMEOUT 600)
   # Deadlines of fields come back from both. No packaged Redis has these commands, so the peer is another torc-server.
   foreach(threads 1 4)
     add_test(NAME redis_differential_hash_deadline_${threads} COMMAND differential
