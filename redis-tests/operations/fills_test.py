@@ -16,7 +16,7 @@ from pool_case import PoolCase, pools_of  # noqa: E402
 from server_under_test import take_flags  # noqa: E402
 
 # Under `long:` and `graced:` a reader that waits in vain fails its test, since its socket gives up first.
-REPLY_TIMEOUT_S = 40
+REPLY_TIMEOUT_S = 30
 RULES = ("pool long prefix long: fill-wait 60000", "pool brief prefix brief: fill-wait 300",
          "pool graced prefix graced: fill-wait 60000 grace 600 stale-ttl 60000")
 KEY_COUNT = 6  # so that some lie at other shards and nodes
