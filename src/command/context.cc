@@ -40,7 +40,7 @@ std::vector<KeyEvent> ChangeRecord::ToldEvents(std::vector<std::string_view>* pa
   ++owner.stats().hits;
   if (Touches(touch)) clock->Touch(entry);
   owner.pools().workload().NoteHit(db, key, *entry);
-  if (entry->is_packed() && touch != Touch::kNo) [[unlikely]] {
+  if (entry->is_watched() && touch != Touch::kNo) [[unlikely]] {
     // Others may have looked the same key up before, and still point to its entry.
     const bool may_move = command.Has(kReadonly) && (command.has_one_key || command.Has(kFast));
     return owner.packing().NoteRead(db, key, entry, may_move);

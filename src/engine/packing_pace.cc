@@ -45,7 +45,12 @@ void PackingPace::TellShelf() {
   const bool is_auto = options.limits.packing == PackingKind::kAuto;
   options.dictionaries->Tick({.now = keyspace_->now(),
                               .limit_bytes = is_auto ? budget_->limit_bytes() : 0,
-                              .pools_mark = MarkOfPools(options.pools.get())});
+                              .pools_mark = MarkOfPools(options.pools.get()),
+                              .is_room_scarce = is_auto && IsRoomScarce()});
+}
+
+bool PackingPace::IsRoomScarce() const {
+  return budget_->limited() && budget_->used_bytes() > budget_->limit_bytes() / 4 * 3;
 }
 
 size_t PackingPace::DataBytes() const {
@@ -105,11 +110,11 @@ size_t PackingPace::RoomForHotBytes(size_t free_bytes, size_t shard_count) const
   return (free_bytes - std::min(free_bytes, kept_bytes)) / 4 / shard_count;
 }
 
-int64_t PackingPace::PercentOfTime(size_t free_bytes) const {
+int64_t PackingPace::PercentOfTime() const {
   if (is_pressed_) return 75;
   if (!is_running_) return 0;
   if (is_quiet_) return 50;
-  return free_bytes < budget_->limit_bytes() / 4 ? 25 : 10;
+  return IsRoomScarce() ? 25 : 10;
 }
 
 // Packed values lie scattered in the pages that plain ones have left. In a cache that is full, new keys
@@ -140,11 +145,12 @@ void PackingPace::EveryTick(size_t shard_count) {
   for (Keyspace* each : BothKeyspaces(keyspace_)) {
     KeyspacePacking& packing = each->packing();
     if (!is_wanted_ && each->usage().packed().key_count == 0 && !packing.has_sweep()) continue;
-    packing.set_room_bytes(RoomForHotBytes(free_bytes, shard_count));
+    packing.hot_values().set_room(
+        {.bytes = RoomForHotBytes(free_bytes, shard_count), .is_scarce = IsRoomScarce()});
     packing.sweep()->Tick(Urge());
     is_running_ |= packing.sweep()->is_in_lap();
   }
-  allowance_ns_ = passed_ns * PercentOfTime(free_bytes) / 100;
+  allowance_ns_ = passed_ns * PercentOfTime() / 100;
   if (!is_running_ && !is_pressed_) sliced_bytes_ = SIZE_MAX;
   if (is_wanted_) GiveBackPages();
 }
@@ -152,10 +158,12 @@ void PackingPace::EveryTick(size_t shard_count) {
 bool PackingPace::StepSlice() {
   constexpr int64_t kPackingSliceNs = 200'000;
   constexpr int kStepsMax = 2000;  // a simulated clock stands still
-  // A replica and a node's copies are written whether or not there is room. Above the limit a slice
-  // therefore lasts until it has freed what the turn has added.
   const bool is_behind =
       keyspace_->options().limits.packing == PackingKind::kAuto && IsAboveLimit(*budget_);
+  // A replica and a node's copies are written whether or not there is room. Above the limit their slice
+  // therefore lasts until it has freed what the turn has added. A client's write makes its own room.
+  const bool follows =
+      keyspace_->expiry().is_suspended() || keyspace_->partitions().twin() != nullptr;
   const size_t bytes_max = std::exchange(sliced_bytes_, DataBytes());
   if (allowance_ns_ <= 0 && !is_behind) return false;
   const PackingUrge urge =
@@ -167,7 +175,7 @@ bool PackingPace::StepSlice() {
   int steps = 0;
   const auto goes_on = [&] {
     return (spent_ns < kPackingSliceNs && steps < kStepsMax) ||
-           (is_behind && DataBytes() > bytes_max && IsAboveLimit(*budget_));
+           (is_behind && follows && DataBytes() > bytes_max && IsAboveLimit(*budget_));
   };
   is_running_ = false;
   for (Keyspace* each : both) {

@@ -38,13 +38,14 @@ class PackingPace {
   int64_t TakeLongestSliceNs() { return std::exchange(longest_slice_ns_, 0); }
 
  private:
+  bool IsRoomScarce() const;
   size_t DataBytes() const;
   size_t SavedBytes() const;
   bool IsMemoryWanted(size_t shard_count) const;
   // Whether the shard has had next to nothing to do for a second. Once a tick.
   bool IsQuiet(int64_t passed_ns);
   size_t RoomForHotBytes(size_t free_bytes, size_t shard_count) const;
-  int64_t PercentOfTime(size_t free_bytes) const;
+  int64_t PercentOfTime() const;
   void GiveBackPages();
   PackingUrge Urge() const;
   bool StepSlice();

@@ -7,7 +7,7 @@
 //               28 bits of access clock, which store/access_clock.h explains
 //   byte 5      key size, if below 256; with a long key, the size class of its row on disk, or 0
 //   byte 6..7   from the lowest bit: 11 bits of inline size, a flag (packed), and 4 bits of heat,
-//               which store/packing/keyspace_packing.h explains
+//               which store/packing/hot_values.h explains
 //   [8 bytes]   expiry in Unix milliseconds            if has expiry
 //   [4 bytes]   key size                               if long key
 //   key bytes
@@ -98,6 +98,9 @@ class Entry {
   // It is 0 in a new entry, and after ResizeInline.
   uint8_t heat() const { return raw()[7] >> 4; }
   void set_heat(uint8_t heat) { raw()[7] = static_cast<uint8_t>((raw()[7] & 0x0f) | heat << 4); }
+  // Whether packing wants to hear of a read: the value is packed, or has this much heat or more.
+  static constexpr uint8_t kWatchedHeat = 8;
+  bool is_watched() const { return (raw()[7] & (kWatchedHeat << 4 | kPacked >> 8)) != 0; }
   Shape shape() const {
     return {type(), encoding(), boxed(), inline_bytes(), expiry_ms(), clock(), packing()};
   }

@@ -10,6 +10,7 @@
 
 #include "base/memory.h"
 #include "store/packing/dictionary_shelf.h"
+#include "store/packing/packing_job.h"
 #include "store/undo_copies.h"
 #include "support/engine_harness.h"
 #include "support/sample_rows.h"
@@ -150,10 +151,84 @@ TEST_CASE("a read of everything unpacks nothing, and a key that is read often be
   CHECK(bench.packed_count() == 3000);
   for (int i = 0; i < 4; ++i) CHECK(bench.Get("row:7") == SampleRow(1, 7));
   CHECK(!bench.IsPacked("row:7"));
-  bench.PassSeconds(5);
-  CHECK(!bench.IsPacked("row:7"));
+  for (int second = 0; second < 30; ++second) {
+    bench.PassSeconds(1);
+    REQUIRE(!bench.IsPacked("row:7"));
+    bench.Get("row:7");
+  }
   bench.PassSeconds(15);
   CHECK(bench.IsPacked("row:7"));
+}
+
+// Reads a key, and sets it after a miss.
+void ReadRowThrough(PackingBench* bench, const std::string& prefix, uint64_t number) {
+  const std::string key = prefix + std::to_string(number);
+  if (bench->Get(key).empty()) bench->Run({"SET", key, SampleRow(1, number)});
+}
+
+TEST_CASE("the hot keys of a full cache stay plain while cold ones come and go") {
+  PackingBench bench;
+  bench.Run({"CONFIG", "SET", "maxmemory-policy", "allkeys-lru"});
+  bench.Allow(2 * kPackingMb);
+  uint64_t packed_reads = 0;
+  for (uint64_t i = 0; i < 30'000; ++i) {
+    if (i == 15'000) packed_reads = bench.keyspace().stats().packed_reads;
+    ReadRowThrough(&bench, "cold:", i);
+    ReadRowThrough(&bench, "hot:", i % 50);
+    if (i % 100 == 0) bench.Pass(100);
+  }
+  REQUIRE(bench.keyspace().stats().evicted_keys > 0);
+  CHECK(bench.keyspace().stats().packed_reads - packed_reads < 150);
+}
+
+TEST_CASE("where all keys are hot, most are packed before one is evicted") {
+  for (const bool is_pool : {false, true}) {
+    CAPTURE(is_pool);
+    PackingBench bench;
+    bench.Run({"CONFIG", "SET", "maxmemory-policy", "allkeys-lru"});
+    if (is_pool) {
+      bench.Run({"POOL", "SET", "rows", "prefix", "row:", "policy", "allkeys-lru", "max", "2mb"});
+    } else {
+      bench.Allow(2 * kPackingMb);
+    }
+    for (uint64_t count = 200; count <= 5000; count += 200) {
+      for (uint64_t i = 0; i < 3 * count; ++i) ReadRowThrough(&bench, "row:", i % count);
+      bench.Pass(1000);
+    }
+    CHECK(bench.keyspace().stats().evicted_keys == 0);
+    CHECK(bench.packed_count() > 3500);
+  }
+}
+
+TEST_CASE("a long document that is changed while it is being packed keeps the change") {
+  PackingBench bench;
+  bench.Force();
+  std::string rows;
+  for (uint64_t i = 0; rows.size() < 40'000; ++i) rows += SampleRow(1, i) + ",";
+  rows.back() = ']';
+  for (int steps = 0; steps < 12; ++steps) {
+    REQUIRE(bench.Run({"JSON.SET", "doc", "$", "{\"n\":1,\"rows\":[" + rows + "}"}) == "OK");
+    for (int i = 0; i < steps; ++i)
+      bench.keyspace().packing().FreeSome(KeyspacePacking::Instead::kRefusal);
+    bench.Run({"JSON.SET", "doc", "$.n", "2"});
+    bench.PassSeconds(3);
+    REQUIRE(bench.IsPacked("doc"));
+    REQUIRE(bench.Run({"JSON.GET", "doc", "$.n"}).contains("[2]"));
+  }
+}
+
+TEST_CASE("a value that is too long to unpack in one step depends on no dictionary") {
+  PackingBench bench;
+  bench.SetRows(3000);
+  std::string text;
+  for (uint64_t i = 0; text.size() <= PackingJob::kRepackedBytesMax; ++i) text += SampleRow(1, i);
+  bench.Run({"SET", "long", text});
+  bench.Allow(CountedBytes() / 2);
+  bench.PassSeconds(5);
+  REQUIRE(bench.IsPacked("long"));
+  Keyspace& keyspace = bench.keyspace();
+  CHECK(keyspace.Peek(DbIndex(), keyspace.Ref("long")).entry->packing().dictionary == kZstdAlone);
+  CHECK(bench.Get("long") == text);
 }
 
 TEST_CASE("reads evict no key of a full cache by unpacking") {

@@ -246,7 +246,15 @@ class Cache:
         self.server, self.limit_bytes, self.empty_mb = server, limit_bytes, resident_mb(server.pid)
         self.application = SetApplication(server.port, values)
         self.reads = (requests[rank] for rank in zipf(len(requests), ZIPF_EXPONENT, 1))
+        self.begin_counting()
+
+    def packed_reads(self) -> int:
+        with connected(self.server.port) as client:
+            return memory_stats(client).get("packed_reads", 0)
+
+    def begin_counting(self) -> None:
         self.read_count = self.miss_count = 0
+        self.former_packed_reads = self.packed_reads()
 
     def play(self, read_count: int, depth: int) -> None:
         for _ in range(read_count // depth):
@@ -257,7 +265,8 @@ class Cache:
     def cells(self) -> list[str]:
         with connected(self.server.port) as client:
             return [f"{self.limit_bytes / MB:.1f}", f"{resident_mb(self.server.pid) - self.empty_mb:.1f}",
-                    f"{client.call('DBSIZE'):,}", f"{100 * (1 - self.miss_count / self.read_count):.1f} %"]
+                    f"{client.call('DBSIZE'):,}", f"{100 * (1 - self.miss_count / self.read_count):.1f} %",
+                    f"{100 * (self.packed_reads() - self.former_packed_reads) / self.read_count:.0f} %"]
 
 
 def play_in_turns(caches: dict[str, Cache], read_count: int, depth: int) -> dict[str, float]:
@@ -296,12 +305,12 @@ def measure_hits(options: argparse.Namespace) -> None:
     with started_caches(options, {key: value for _, key, value in commands}, cores[0]) as caches:
         play_in_turns(caches, options.warming * len(commands), BATCH)
         for cache in caches.values():
-            cache.read_count = cache.miss_count = 0
+            cache.begin_counting()
         costs = [play_in_turns(caches, options.reads, depth) for depth in options.pipelines]
         print(f"{options.name}: {len(commands):,} keys, Zipf({ZIPF_EXPONENT}); Torc with {options.our_policy or options.policy}, "
               f"Valkey with {options.policy}.\nCPU is that of all threads for a read, with the SET after a miss; "
               f"in brackets, ÷ that of {WITHOUT_PACKING}.\n")
-        print_head("server", "maxmemory, MB", "growth of RSS, MB", "keys", "hits",
+        print_head("server", "maxmemory, MB", "growth of RSS, MB", "keys", "hits", "reads that unpack",
                    *(f"CPU ns, pipeline {depth}" for depth in options.pipelines))
         for name, cache in caches.items():
             print_row(name, *cache.cells(), *(f"{ns[name]:,.0f} ({ns[name] / ns[WITHOUT_PACKING]:.2f})" for ns in costs))

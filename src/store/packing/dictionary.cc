@@ -67,9 +67,9 @@ Dictionary* Dictionary::Of(DictionaryId id) {
     delete dictionary_table.by_id[id].exchange(nullptr);
 }
 
-std::shared_ptr<const ZSTD_CDict> Dictionary::MatchTables(PackingEffort effort) {
-  const std::lock_guard lock(mutex_);
-  std::weak_ptr<const ZSTD_CDict>& known = match_tables_[static_cast<size_t>(effort)];
+std::shared_ptr<const ZSTD_CDict> Dictionary::TablesFor(PackingEffort effort) {
+  auto& [mutex, known] = match_tables_[static_cast<size_t>(effort)];
+  const std::lock_guard lock(mutex);
   if (auto tables = known.lock()) return tables;
   const std::shared_ptr<ZSTD_CDict> made(
       ZSTD_createCDict_advanced(content_.data(), content_.size(), ZSTD_dlm_byRef, ZSTD_dct_auto,

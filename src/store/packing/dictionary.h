@@ -46,8 +46,8 @@ class Dictionary {
   bool is_retired() const { return is_retired_.load(std::memory_order_relaxed); }
 
   const ZSTD_DDict_s* for_unpacking() const { return for_unpacking_; }
-  // They take three times its size, so they exist only while somebody packs. They must not outlive it.
-  std::shared_ptr<const ZSTD_CDict_s> MatchTables(PackingEffort effort);
+  // They take three times its size, so they exist only while somebody holds them. They must not outlive it.
+  std::shared_ptr<const ZSTD_CDict_s> TablesFor(PackingEffort effort);
 
  private:
   friend class DictionaryRef;
@@ -58,8 +58,11 @@ class Dictionary {
   const std::string content_;
   ZSTD_DDict_s* const for_unpacking_;
   std::atomic<bool> is_retired_ = false;
-  std::mutex mutex_;
-  std::weak_ptr<const ZSTD_CDict_s> match_tables_[2];  // by effort; under mutex_
+  struct KnownTables {
+    std::mutex mutex;  // held while they are built
+    std::weak_ptr<const ZSTD_CDict_s> tables;
+  };
+  KnownTables match_tables_[2];  // by effort
   // Last, away from the cache line that readers use.
   std::atomic<uint64_t> references_ = 1;
 };
@@ -86,6 +89,22 @@ class DictionaryRef {
 
  private:
   DictionaryId id_ = kZstdAlone;
+};
+
+// Keeps a dictionary and its tables for one effort. They take 2 ms to build, unless somebody else has them.
+struct MatchTables {
+  static constexpr size_t kHeldMax = 32;  // by one packer, or the shelf
+
+  // On any thread, once.
+  void Build() {
+    tables = dictionary->TablesFor(effort);
+    is_built = true;
+  }
+
+  DictionaryRef dictionary;
+  PackingEffort effort;
+  std::shared_ptr<const ZSTD_CDict_s> tables{};
+  std::atomic<bool> is_built = false;
 };
 
 // Whether the dictionary with this id is retired. The caller must have a reference.

@@ -60,6 +60,7 @@ struct DictionaryShelf::Family {
   bool has_had_dictionary = false;
   bool was_trained_in_vain = false;  // then the next training is a small one
   Dated current;
+  std::shared_ptr<MatchTables> quick_tables;  // of `current`, or null
   std::vector<Dated> former;
   size_t dictionary_bytes = 0;  // what the last training was asked for
   size_t offered_bytes = 0;     // of all new values
@@ -115,8 +116,10 @@ DictionaryShelf::Advice DictionaryShelf::Advise(const Offer& offer) {
       family.has_had_dictionary = true;
       Retire(&family.current.dictionary);
     }
-    if (sampled_bytes >= kSampledPerDictionaryByte * DictionaryBytesFor(family.sampled_among_bytes))
-      advice.training = BeginTraining(advice.family);
+    const size_t wanted_bytes =
+        kSampledPerDictionaryByte * DictionaryBytesFor(family.sampled_among_bytes);
+    family.samples.Expect(wanted_bytes);
+    if (sampled_bytes >= wanted_bytes) advice.training = BeginTraining(advice.family);
   }
   // A value that is packed already gains nothing from a draft.
   if (!family.is_served && !(offer.is_urgent && offer.is_new && family.current.dictionary)) {
@@ -193,8 +196,13 @@ DictionaryShelf::Training DictionaryShelf::BeginTraining(const std::shared_ptr<F
                            [](const auto& each) { return each->prefix.size(); });
   return [this, family, samples = std::move(samples), bytes]() mutable {
     DictionaryRef trained = std::exchange(samples, nullptr)->Train(bytes);
+    const auto tables =
+        trained ? std::make_shared<MatchTables>(trained, PackingEffort::kQuick) : nullptr;
+    if (trained) tables->Build();
     const std::lock_guard lock(mutex_);
-    if (family->state == Family::State::kTraining) Shelve(family.get(), std::move(trained), bytes);
+    if (family->state != Family::State::kTraining) return;
+    Shelve(family.get(), std::move(trained), bytes);
+    family->quick_tables = tables;
   };
 }
 
@@ -207,6 +215,7 @@ void DictionaryShelf::Shelve(Family* family, DictionaryRef trained, size_t dicti
   family->was_trained_in_vain = !trained && dictionary_bytes > 0;
   family->has_had_dictionary = trained || !family->former.empty();
   family->current = {std::move(trained), now_};
+  family->quick_tables.reset();
   family->is_served = true;
   family->state = Family::State::kSettled;
   family->dictionary_bytes = dictionary_bytes;
@@ -235,26 +244,41 @@ void DictionaryShelf::Forget(std::optional<DbIndex> db) {
   });
 }
 
+void DictionaryShelf::RenewIfDue(Family* family) {
+  std::erase_if(family->former,
+                [](const Family::Dated& former) { return !former.dictionary->is_shared(); });
+  // All are renewed at once, so that the new one is trained on the old values too.
+  const Family::Dated& oldest = family->former.empty() ? family->current : family->former[0];
+  const bool is_due = now_ >= oldest.made_at + kRenewalMs || family->former.size() > kFormerMax;
+  if (!is_due || family->state == Family::State::kTraining) return;
+  for (Family::Dated& former : std::exchange(family->former, {})) Retire(&former.dictionary);
+  Renew(family);
+  family->current = {.dictionary = {}, .made_at = now_};
+  family->samples = {};
+}
+
 void DictionaryShelf::Tick(const Circumstances& circumstances) {
-  const UnixMs now = circumstances.now;
   limit_bytes_.store(circumstances.limit_bytes, std::memory_order_relaxed);
   if (pools_mark_.exchange(circumstances.pools_mark) != circumstances.pools_mark) Forget({});
-  const std::lock_guard lock(mutex_);
-  now_ = now;
+  std::vector<std::shared_ptr<MatchTables>> unbuilt;
+  std::unique_lock lock(mutex_);
+  now_ = circumstances.now;
+  size_t ready_count = 0;
   for (const auto& [scope, families] : families_) {
     for (const std::shared_ptr<Family>& family : families) {
-      std::erase_if(family->former,
-                    [](const Family::Dated& former) { return !former.dictionary->is_shared(); });
-      // All are renewed at once, so that the new one is trained on the old values too.
-      const Family::Dated& oldest = family->former.empty() ? family->current : family->former[0];
-      const bool is_due = now >= oldest.made_at + kRenewalMs || family->former.size() > kFormerMax;
-      if (!is_due || family->state == Family::State::kTraining) continue;
-      for (Family::Dated& former : std::exchange(family->former, {})) Retire(&former.dictionary);
-      Renew(family.get());
-      family->current = {.dictionary = {}, .made_at = now};
-      family->samples = {};
+      RenewIfDue(family.get());
+      if (!circumstances.is_room_scarce || !family->is_served || !family->current.dictionary ||
+          ++ready_count > MatchTables::kHeldMax) {
+        family->quick_tables.reset();
+      } else if (family->quick_tables == nullptr) {
+        family->quick_tables = unbuilt.emplace_back(
+            std::make_shared<MatchTables>(family->current.dictionary, PackingEffort::kQuick));
+      }
     }
   }
+  lock.unlock();
+  for (std::shared_ptr<MatchTables>& tables : unbuilt)
+    Run([tables = std::move(tables)] { tables->Build(); });
 }
 
 void DictionaryShelf::set_runner(std::function<void(Training)> runner) {

@@ -81,6 +81,8 @@ class DictionaryShelf {
     UnixMs now;
     size_t limit_bytes = 0;   // maxmemory; dictionaries take a 32nd of it at most
     uint64_t pools_mark = 0;  // when it changes, all are retired
+    // A write may have to pack at any moment, so the match tables for that are kept ready.
+    bool is_room_scarce = false;
   };
   // Retires those that are too old.
   void Tick(const Circumstances& circumstances);
@@ -98,6 +100,7 @@ class DictionaryShelf {
   std::shared_ptr<Family> FamilyOf(const Offer& offer);
   // Its values wait for a new dictionary, and the laps that are under way have missed some of them.
   void Renew(Family* family);
+  void RenewIfDue(Family* family);
   Training BeginTraining(const std::shared_ptr<Family>& family);
   void Shelve(Family* family, DictionaryRef trained, size_t dictionary_bytes);
   void Retire(DictionaryRef* dictionary);

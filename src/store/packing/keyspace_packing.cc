@@ -12,7 +12,7 @@
 
 namespace torc {
 
-KeyspacePacking::KeyspacePacking(Keyspace* keyspace) : keyspace_(keyspace) {}
+KeyspacePacking::KeyspacePacking(Keyspace* keyspace) : keyspace_(keyspace), hot_values_(keyspace) {}
 KeyspacePacking::~KeyspacePacking() = default;
 
 void KeyspacePacking::Forgo() {
@@ -40,30 +40,25 @@ Entry* KeyspacePacking::MakePlain(DbIndex db, const KeyRef& key, Entry* packed) 
   return Replace(db, key, packed, plain);
 }
 
-[[gnu::noinline]] Entry* KeyspacePacking::NoteRead(DbIndex db, const KeyRef& key, Entry* packed,
+[[gnu::noinline]] Entry* KeyspacePacking::NoteRead(DbIndex db, const KeyRef& key, Entry* watched,
                                                    bool may_move) {
-  // To pack a value again costs about as much as to unpack it so often.
-  constexpr uint8_t kHotReads = 4;
-  ++keyspace_->stats().packed_reads;
-  packed->set_heat(std::min<uint8_t>(packed->heat() + 1, kHotReads));
-  const size_t bytes = PlainBytesOf(*packed);
-  if (packed->heat() < kHotReads || !may_move || bytes > room_bytes_ ||
-      keyspace_->locks().IsLocked(key.hash) || keyspace_->usage().is_writing())
-    return packed;
-  if (KeyspacePools& pools = keyspace_->pools(); pools.active()) {
-    const PoolId pool = pools.IdOf(db, key.text);
-    const int64_t ceiling_bytes = pools.all()[pool].ceiling_bytes;
-    if (pools.TotalOf(pool).bytes + static_cast<int64_t>(bytes) >
-        ceiling_bytes - ceiling_bytes / 32)
-      return packed;
-  }
-  room_bytes_ -= bytes;
-  return MakePlain(db, key, packed);
+  if (watched->is_packed()) ++keyspace_->stats().packed_reads;
+  if (!hot_values_.CountRead(watched) || !may_move || keyspace_->locks().IsLocked(key.hash) ||
+      keyspace_->usage().is_writing() || !hot_values_.Admits(db, *watched))
+    return watched;
+  const uint8_t heat = Heat::OfReads(watched->heat());
+  Entry* const plain = MakePlain(db, key, watched);
+  plain->set_heat(heat);
+  return plain;
 }
 
 [[gnu::noinline]] Entry* KeyspacePacking::Open(DbIndex db, const KeyRef& key, Entry* entry) {
-  if (entry->is_packed()) entry = MakePlain(db, key, entry);
-  if (entry->heat() == Heat::kCold || entry->heat() > Heat::kHot) entry->set_heat(Heat::kFresh);
+  if (entry->is_packed()) return MakePlain(db, key, entry);
+  if (entry->is_watched()) {
+    hot_values_.CountRead(entry);  // a change would unpack it too
+  } else if (entry->heat() != Heat::kHot) {
+    entry->set_heat(Heat::kFresh);
+  }
   return entry;
 }
 

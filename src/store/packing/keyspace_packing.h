@@ -11,20 +11,12 @@
 #include <string_view>
 
 #include "store/database.h"
+#include "store/packing/hot_values.h"
 
 namespace torc {
 
 class PackingSweep;
 class TextPacker;
-
-// What Entry::heat means for a plain value. For a packed one it counts the reads since the last lap.
-struct Heat {
-  static constexpr uint8_t kFresh = 0;      // written since the last lap
-  static constexpr uint8_t kCold = 1;       // the next lap packs it
-  static constexpr uint8_t kHot = 13;       // falls by one with each lap, down to kCold
-  static constexpr uint8_t kUnshrunk = 14;  // it is tried again when there is a new dictionary
-  static constexpr uint8_t kStaysPlain = 15;
-};
 
 enum class PackingProgress : uint8_t {
   kRests,   // there is nothing to pack
@@ -44,9 +36,9 @@ class KeyspacePacking {
 
   // --- For commands. All return the key's entry, which may be another
 
-  // A packed value was read. If that happens often, and there is room, it becomes plain; but only if
-  // `may_move`, which says that the command holds no pointer to it.
-  Entry* NoteRead(DbIndex db, const KeyRef& key, Entry* packed, bool may_move);
+  // A watched value was read. If it is packed, that happens often, and there is room, it becomes plain;
+  // but only if `may_move`, which says that the command holds no pointer to it.
+  Entry* NoteRead(DbIndex db, const KeyRef& key, Entry* watched, bool may_move);
   // A collection is about to be changed in place.
   Entry* OpenForWrite(DbIndex db, const KeyRef& key, Entry* entry) {
     return entry->is_packed() || entry->heat() != Heat::kFresh ? Open(db, key, entry) : entry;
@@ -77,8 +69,7 @@ class KeyspacePacking {
   // Made when it is first asked for. Null after Forgo, and without a DictionaryShelf.
   PackingSweep* sweep();
   bool has_sweep() const { return sweep_ != nullptr; }
-  // How many bytes reads may add by making values plain.
-  void set_room_bytes(size_t bytes) { room_bytes_ = bytes; }
+  HotValues& hot_values() { return hot_values_; }
 
   // For the sweep: puts an entry of the same key and value in the place of `old`, and frees that.
   Entry* Replace(DbIndex db, const KeyRef& key, Entry* old, Entry* entry);
@@ -91,7 +82,7 @@ class KeyspacePacking {
 
   Keyspace* keyspace_;
   bool is_forgone_ = false;
-  size_t room_bytes_ = 0;
+  HotValues hot_values_;
   size_t loaded_bytes_ = 0;
   std::unique_ptr<PackingSweep> sweep_;
   std::unique_ptr<TextPacker> packer_;  // of PackAtOnce

@@ -11,12 +11,12 @@ PackingJob::PackingJob(Keyspace* keyspace, PackingPlace place, Entry* entry)
   const TypeOps& ops = keyspace->ops(*entry).plain();
   const size_t text_bytes = ops.text_bytes == nullptr ? 0 : ops.text_bytes(*entry);
   if (is_new_ && std::cmp_greater(text_bytes, keyspace->options().limits.packing_bytes_max)) return;
-  if (text_bytes > kStepBytes) held_ = SharingCopy(*keyspace, *entry, Entry::kNoExpiry);
-  plain_ = PlainEntry(ops, held_ == nullptr ? *entry : *held_);
+  plain_ = PlainEntry(ops, *entry);
   value_ = ops.flatten(*plain_, &scratch_);
   if (value_ && value_->text.size() < kPackedTextBytesMin) value_.reset();
-  TORC_CHECK(!value_ || held_ != nullptr || value_->text.size() <= kFlatBytesMax,
-             "only a string takes several steps");
+  if (!value_ || value_->text.size() <= kStepBytes) return;
+  held_ = SharingCopy(*keyspace, *entry, Entry::kNoExpiry);
+  if (is_new_) plain_ = PlainEntry(ops, *held_);  // the text lies in the box that both share
 }
 
 PackingJob::~PackingJob() {
@@ -34,12 +34,16 @@ void PackingJob::Begin(DictionaryShelf::Advice advice, PackingEffort effort, Tex
   advice_ = std::move(advice);
   effort_ = effort;
   stored_ = value_->head;
-  packer.Begin(value_->text, advice_.dictionary.id(), effort);
+  packer.Begin(value_->text, dictionary(), effort);
+}
+
+DictionaryId PackingJob::dictionary() const {
+  return value_->text.size() > kRepackedBytesMax ? kZstdAlone : advice_.dictionary.id();
 }
 
 bool PackingJob::Step(TextPacker& packer) {
   if (held_ != nullptr && (entry_ = EntryIfUnchanged()) == nullptr) return true;
-  if (!packer.AppendPart(held_ == nullptr ? kFlatBytesMax : kStepBytes, &stored_)) return false;
+  if (!packer.AppendPart(kStepBytes, &stored_)) return false;
   Finish();
   return true;
 }
@@ -56,7 +60,7 @@ Entry* PackingJob::EntryIfUnchanged() const {
 void PackingJob::Finish() {
   Packing packing;
   packing.text_bytes = static_cast<uint32_t>(value_->text.size());
-  packing.dictionary = advice_.dictionary.id() % kDictionaryIdCount;
+  packing.dictionary = dictionary() % kDictionaryIdCount;
   packing.is_thorough = is_thorough() ? 1 : 0;
   packing.head_bytes = value_->head.size() & Packing::kHeadBytesMax;
   const Entry::Shape shape = PackedShape(entry_->shape(), packing, stored_.size());

@@ -24,10 +24,12 @@ struct PackingPlace {
 
 class PackingJob {
  public:
-  // What one step packs of a string: up to 0.5 ms with PackingEffort::kThorough.
+  // What one step packs: up to 0.5 ms with PackingEffort::kThorough.
   static constexpr size_t kStepBytes = size_t{16} << 10;
-  // A value of another type is packed in one step.
+  // What one step flattens of a type other than strings.
   static constexpr size_t kFlatBytesMax = size_t{64} << 10;
+  // What one step unpacks. A longer value is never packed anew, and so has no dictionary, which would gain it little.
+  static constexpr size_t kRepackedBytesMax = size_t{512} << 10;
 
   // `entry`: the one at that place now. The keyspace must outlive the job.
   PackingJob(Keyspace* keyspace, PackingPlace place, Entry* entry);
@@ -38,6 +40,7 @@ class PackingJob {
   // Nothing if the value has no flat form. Then, or in the place of Begin, call LeavePlain.
   const std::optional<FlatValue>& value() const { return value_; }
   bool is_new() const { return is_new_; }
+  bool is_long() const { return held_ != nullptr; }  // it takes several steps
   bool is_thorough() const { return effort_ == PackingEffort::kThorough; }
   bool has_left_plain() const { return has_left_plain_; }
   // The value is plain, or becomes so, and laps pass over it until there is a new dictionary.
@@ -51,6 +54,7 @@ class PackingJob {
  private:
   Entry* EntryIfUnchanged() const;
   KeyRef KeyOf(const Entry& entry) const { return {entry.key(), place_.hash, place_.partition}; }
+  DictionaryId dictionary() const;
   void Finish();
 
   Keyspace* keyspace_;

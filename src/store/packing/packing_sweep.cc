@@ -76,16 +76,23 @@ bool PackingSweep::IsLapWanted(PackingUrge urge) {
 }
 
 void PackingSweep::BeginLap(PackingUrge urge) {
+  // A partition that comes may bring values of a retired dictionary.
+  constexpr uint64_t kLapsPerFullLook = 8;
   const uint64_t trained_count = shelf_->trained_count();
-  lap_ = Lap{.is_last_resort = urge.takes_hot,
-             .retries = std::exchange(trained_at_lap_, trained_count) != trained_count};
+  lap_ =
+      Lap{.is_last_resort = urge.takes_hot,
+          .retries = std::exchange(trained_at_lap_, trained_count) != trained_count,
+          .skims = urge.is_pressed && !urge.takes_hot && !urge.is_thorough && !leftovers_.retired &&
+                   !HasNewRetirements() && ++lap_count_ % kLapsPerFullLook != 0};
+  lap_->leftovers.quick = lap_->skims;
   settled_bytes_ = PlainBytes();
   changes_at_lap_ = ChangesNow();
   reads_at_lap_ = keyspace_->stats().packed_reads;
   retirements_at_lap_ = shelf_->retirement_count();
 }
 
-void PackingSweep::EndLap() {
+void PackingSweep::EndLap(PackingUrge urge) {
+  keyspace_->packing().hot_values().EndLap(urge.is_pressed);
   leftovers_ = std::exchange(lap_, std::nullopt)->leftovers;
   lap_ended_at_ = keyspace_->now();
   for (DictionaryShelf::Training& training : shelf_->EndSampling(this, retirements_at_lap_))
@@ -102,14 +109,17 @@ bool PackingSweep::HasOrOrdersTables(DictionaryId dictionary, PackingEffort effo
   return packer_.HasTables(dictionary, effort);
 }
 
-bool PackingSweep::Chooses(Entry* entry, PackingUrge urge) {
+bool PackingSweep::Chooses(DbIndex db, Entry* entry, PackingUrge urge) {
   Leftovers& leftovers = lap_->leftovers;
+  HotValues& hot_values = keyspace_->packing().hot_values();
   const uint8_t heat = entry->heat();
   if (entry->is_packed()) {
-    if (heat != 0) entry->set_heat(0);
+    hot_values.CoolPacked(entry);
+    if (lap_->skims) return false;
     const Packing packing = entry->packing();
     if (IsRetired(packing.dictionary)) return true;
-    if (packing.is_thorough != 0) return false;
+    if (packing.is_thorough != 0 || packing.text_bytes > PackingJob::kRepackedBytesMax)
+      return false;
     leftovers.quick |= !urge.is_thorough;
     return urge.packs_plain && urge.is_thorough;
   }
@@ -121,8 +131,7 @@ bool PackingSweep::Chooses(Entry* entry, PackingUrge urge) {
     leftovers.unshrunk = true;
     return false;
   }
-  if (heat > Heat::kCold && heat <= Heat::kHot && !urge.takes_hot) {
-    entry->set_heat(heat - 1);
+  if (!urge.takes_hot && hot_values.Keeps(db, entry, urge.is_pressed)) {
     leftovers.hot = true;
     return false;
   }
@@ -149,7 +158,7 @@ void PackingSweep::WalkOn(PackingUrge urge) {
     if (keyspace_->locks().IsLocked(*seen_[i])) {
       lap_->leftovers.cooling = true;
       lap_->leftovers.retired |= seen_[i]->is_packed();
-    } else if (Chooses(seen_[i], urge)) {
+    } else if (Chooses(db, seen_[i], urge)) {
       const KeyRef key = keyspace_->Ref(seen_[i]->key());
       chosen_.push_back({db, key.partition, key.hash});
     }
@@ -201,8 +210,9 @@ PackingProgress PackingSweep::Step(PackingUrge urge) {
   if (!job_ && !chosen_.empty()) {
     BeginJob(chosen_.back(), urge);
     chosen_.pop_back();
+    if (job_ && job_->is_long()) return PackingProgress::kWorked;
   } else if (!job_) {
-    lap_->has_walked_all ? EndLap() : WalkOn(urge);
+    lap_->has_walked_all ? EndLap(urge) : WalkOn(urge);
   }
   if (job_ && job_->Step(packer_)) {
     lap_->leftovers.unshrunk |= job_->has_left_plain();

@@ -53,6 +53,7 @@ class PackingSweep {
     bool has_walked_all = false;
     bool is_last_resort = false;
     bool retries = false;  // values that did not shrink
+    bool skims = false;    // it leaves packed values as they are, which saves a cache miss for each
     Leftovers leftovers{};
   };
   // Differs after any write, and after a partition has come.
@@ -70,9 +71,9 @@ class PackingSweep {
   }
   bool IsLapWanted(PackingUrge urge);
   void BeginLap(PackingUrge urge);
-  void EndLap();
+  void EndLap(PackingUrge urge);
   void WalkOn(PackingUrge urge);
-  bool Chooses(Entry* entry, PackingUrge urge);
+  bool Chooses(DbIndex db, Entry* entry, PackingUrge urge);
   void BeginJob(PackingPlace place, PackingUrge urge);
   bool HasOrOrdersTables(DictionaryId dictionary, PackingEffort effort);
   void Run(DictionaryShelf::Training training);
@@ -88,6 +89,7 @@ class PackingSweep {
   uint64_t reads_at_lap_ = 0;
   uint64_t retirements_at_lap_ = 0;
   uint64_t trained_at_lap_ = 0;
+  uint64_t lap_count_ = 0;
   UnixMs lap_ended_at_;
   bool trains_here_ = false;
   std::vector<Entry*> seen_;          // in the segment at hand

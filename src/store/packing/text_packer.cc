@@ -26,22 +26,15 @@ void TextPacker::FreeContext::operator()(ZSTD_CCtx* context) const {
   ZSTD_freeCCtx(context);
 }
 
-void TextPacker::HeldTables::Build() {
-  tables = dictionary->MatchTables(effort);
-  is_built = true;
-}
-
 TextPacker::Held::iterator TextPacker::Find(DictionaryId dictionary, PackingEffort effort) {
-  return std::ranges::find_if(held_, [&](const std::shared_ptr<HeldTables>& held) {
+  return std::ranges::find_if(held_, [&](const std::shared_ptr<MatchTables>& held) {
     return held->dictionary.id() == dictionary && held->effort == effort;
   });
 }
 
-std::shared_ptr<TextPacker::HeldTables> TextPacker::Hold(DictionaryId dictionary,
-                                                         PackingEffort effort) {
-  constexpr size_t kHeldMax = 32;
-  if (held_.size() == kHeldMax) held_.erase(held_.begin());
-  return held_.emplace_back(std::make_shared<HeldTables>(DictionaryRef(dictionary), effort));
+std::shared_ptr<MatchTables> TextPacker::Hold(DictionaryId dictionary, PackingEffort effort) {
+  if (held_.size() == MatchTables::kHeldMax) held_.erase(held_.begin());
+  return held_.emplace_back(std::make_shared<MatchTables>(DictionaryRef(dictionary), effort));
 }
 
 bool TextPacker::HasTables(DictionaryId dictionary, PackingEffort effort) {
@@ -67,6 +60,8 @@ ZSTD_CCtx* TextPacker::ContextFor(DictionaryId dictionary, PackingEffort effort)
   // A dictionary's tables have a level of their own.
   const int level = effort == PackingEffort::kQuick ? 1 : 5;
   ZSTD_CCtx_setParameter(context_.get(), ZSTD_c_compressionLevel, level);
+  // For a long text that level would clear megabytes of tables first.
+  ZSTD_CCtx_setParameter(context_.get(), ZSTD_c_hashLog, effort == PackingEffort::kQuick ? 0 : 16);
   if (dictionary == kZstdAlone) {
     ZSTD_CCtx_refCDict(context_.get(), nullptr);
     return context_.get();

@@ -6,7 +6,6 @@
 // A packed text is what the library made of it, without any header: whoever keeps it keeps its plain
 // size and the DictionaryId. With Zstandard, the packed pieces of a text may follow one another.
 
-#include <atomic>
 #include <cstddef>
 #include <functional>
 #include <memory>
@@ -31,7 +30,7 @@ class TextPacker {
   // Returns true if that was the last part.
   bool AppendPart(size_t part_bytes, std::string* out);
 
-  // A dictionary's tables take 2 ms to build. Whoever needs them does that, unless another thread has run this.
+  // Whoever needs a dictionary's tables builds them, unless another thread has run this.
   // Returns nothing if they have been asked for already.
   std::function<void()> BuilderOfTables(DictionaryId dictionary, PackingEffort effort);
   bool HasTables(DictionaryId dictionary, PackingEffort effort);
@@ -46,19 +45,11 @@ class TextPacker {
   struct FreeContext {
     void operator()(ZSTD_CCtx_s* context) const;
   };
-  struct HeldTables {
-    DictionaryRef dictionary;
-    PackingEffort effort;
-    std::shared_ptr<const ZSTD_CDict_s> tables{};
-    std::atomic<bool> is_built = false;
-
-    void Build();
-  };
-  using Held = std::vector<std::shared_ptr<HeldTables>>;
+  using Held = std::vector<std::shared_ptr<MatchTables>>;
 
   ZSTD_CCtx_s* ContextFor(DictionaryId dictionary, PackingEffort effort);
   Held::iterator Find(DictionaryId dictionary, PackingEffort effort);
-  std::shared_ptr<HeldTables> Hold(DictionaryId dictionary, PackingEffort effort);
+  std::shared_ptr<MatchTables> Hold(DictionaryId dictionary, PackingEffort effort);
 
   Held held_;              // the most recently used is last
   std::string_view text_;  // of Begin

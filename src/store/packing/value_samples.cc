@@ -11,6 +11,7 @@
 namespace torc {
 namespace {
 
+constexpr size_t kSampleBytesMax = size_t{32} << 10;
 // What training allocates, at most. It is freed at once, so no key is evicted for it.
 constexpr size_t kTrainingBytes = size_t{2} << 20;
 
@@ -30,7 +31,6 @@ bool Repays(DictionaryId dictionary, std::string_view texts, std::span<const siz
 }  // namespace
 
 void ValueSamples::Add(std::string_view key, size_t family_bytes, std::string_view text) {
-  constexpr size_t kSampleBytesMax = size_t{32} << 10;
   constexpr size_t kPrefixesMax = 512;
   constexpr int kWordsMax = 4;
   text = text.substr(0, kSampleBytesMax);
@@ -46,6 +46,12 @@ void ValueSamples::Add(std::string_view key, size_t family_bytes, std::string_vi
     if (bytes_by_prefix_.size() == kPrefixesMax && !bytes_by_prefix_.contains(prefix)) return;
     bytes_by_prefix_[std::string(prefix)] += text.size();
   }
+}
+
+void ValueSamples::Expect(size_t bytes) {
+  constexpr size_t kQuicklyCopiedBytes = size_t{128} << 10;  // and a small family never has more
+  if (size_bytes() > kQuicklyCopiedBytes && size_bytes() < bytes)
+    texts_.Reserve(bytes - size_bytes() + kSampleBytesMax);
 }
 
 DictionaryRef ValueSamples::Draft() const {

@@ -69,6 +69,24 @@ TEST_CASE("a family waits for its dictionary, with which its rows shrink to a fi
   CHECK(back == row);
 }
 
+TEST_CASE("while room is scarce the tables for packing in a hurry are built ahead, once") {
+  ShelfUser user;
+  REQUIRE(user.OfferRows(1, 400));
+  int build_count = 0;
+  user.shelf.set_runner([&](const DictionaryShelf::Training& build) {
+    build();
+    ++build_count;
+  });
+  const auto builds_of_tick = [&](bool is_room_scarce) {
+    user.shelf.Tick({.now = UnixMs(2), .is_room_scarce = is_room_scarce});
+    return std::exchange(build_count, 0);
+  };
+  CHECK(builds_of_tick(true) == 0);  // its training has left them
+  CHECK(builds_of_tick(false) == 0);
+  CHECK(builds_of_tick(true) == 1);
+  CHECK(builds_of_tick(true) == 0);
+}
+
 TEST_CASE("what is urgent is packed with a draft, which is retired from the start") {
   ShelfUser user;
   user.is_urgent = true;
