@@ -105,9 +105,8 @@ bool ClientLimits::IsOverTime(const Connection& connection, bool waits) const {
   const int64_t age_ms = now_ms - began_ms;
   if (!session.authenticated && age_ms > kUnauthenticatedMsMax) return true;
   if (connection.stream().handshaking() && age_ms > kHandshakeMsMax) return true;
-  waits |= session.blocked != nullptr || IsCoordinated(session) ||
-           session.subscriptions != nullptr || session.monitor || IsReplica(session) ||
-           session.replies.awaited() > 0 || session.forward_round != 0;
+  waits |= session.blocked != nullptr || IsCoordinated(session) || GetsMessages(session) ||
+           IsReplica(session) || session.replies.awaited() > 0 || session.forward_round != 0;
   if (options_->timeout_s == 0 || waits) return false;
   const int64_t active_ms =
       std::max({began_ms, session.last_used_unix_ms, connection.traffic.moved_at_ms()});

@@ -15,10 +15,6 @@ bool MayMakeMuchOutput(const PreparedCommand& prepared) {
                                 command->Has(kMayReplicate) || RunsScript(*command));
 }
 
-bool GetsMessages(const Session& session) {
-  return session.subscriptions != nullptr || session.monitor;
-}
-
 }  // namespace
 
 OutputAccount::OutputAccount(EventLoop* loop, Shard* shard, const ServerOptions* options,

@@ -33,7 +33,7 @@ class EventLoop {
   void RunOnce(Wait wait);
   // Whether RunOnce has work that no descriptor announces: a timer, or a change of what it watches.
   bool HasDueWork();
-  // From now on streams that share reads (Stream::ShareReads) do, in turns that this thread makes, if
+  // From now on streams that share reads (Stream::JoinCrowd) do, in turns that this thread makes, if
   // io_uring can be had.
   void ReadJointly();
   // What streams read into the loop's arena since the last EndTurn is no longer looked at.

@@ -1,7 +1,7 @@
 #pragma once
 
 // For the .cc files of this room only. HelloQueue: TLS clients whose first message is not answered yet.
-// An answer is signed, which takes up to a millisecond, and thousands of clients may connect at once. So
+// An answer is signed, which takes a millisecond or two, and thousands of clients may connect at once. So
 // answers get at most half of a thread that has other work, the oldest first. A client that hangs up
 // meanwhile costs no signature.
 

@@ -189,7 +189,7 @@ void Stream::StartReading() {
   state_->reading = true;
 }
 
-void Stream::ShareReads() {
+void Stream::JoinCrowd() {
   state_->shares_reads = true;
 }
 

@@ -84,7 +84,7 @@ class Stream {
   // It is one of many clients. Small reads may share a system call with those of other streams
   // (EventLoop::ReadJointly), at the end of RunOnce, and a TLS hello waits its turn (hello_queue.h).
   // Its owner's callbacks must not pause, or change the ReadTarget of, others.
-  void ShareReads();
+  void JoinCrowd();
   // Stops reading until StartReading; what the peer sends waits in the kernel, and then in the
   // peer.
   void PauseReading();

@@ -28,13 +28,10 @@ struct TlsCrowd {
 
   TlsCrowd() {
     for (size_t i = 0; i < kCount; ++i) {
-      REQUIRE(clients.emplace_back(acceptor.listener.port()).connected());
-      REQUIRE(RunUntil(loop, [&] { return !acceptor.accepted.empty(); }));
-      Stream& stream = acceptor.accepted.back();
+      Stream stream = acceptor.Accept(clients.emplace_back(acceptor.listener.port()));
       stream.StartTls(*context);
-      stream.ShareReads();
+      stream.JoinCrowd();
       recorders.emplace_back().Start(std::move(stream));
-      acceptor.accepted.clear();
     }
     TlsSession session(*context, TlsSide::kClient);
     session.Read({});

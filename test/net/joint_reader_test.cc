@@ -22,7 +22,7 @@ struct Crowd {
     server.loop->ReadJointly();
     for (size_t i = 0; i < count; ++i) {
       server.Serve(clients.emplace_back(server.listener.port()), &recorders.emplace_back());
-      recorders.back().stream.ShareReads();
+      recorders.back().stream.JoinCrowd();
     }
   }
   void SendAll(const std::string& text) {

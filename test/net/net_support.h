@@ -158,13 +158,15 @@ struct Acceptor {
                         accepted.push_back(std::move(s));
                       })).value();
 
-  // Connects a client and gives its server side to `recorder`.
-  void Serve(const Client& client, Recorder* recorder) {
+  // The server's side of a client that has just connected.
+  Stream Accept(const Client& client) {
     REQUIRE(client.connected());
     REQUIRE(RunUntil(loop.get(), [&] { return !accepted.empty(); }));
-    recorder->Start(std::move(accepted.back()));
+    Stream stream = std::move(accepted.back());
     accepted.pop_back();
+    return stream;
   }
+  void Serve(const Client& client, Recorder* recorder) { recorder->Start(Accept(client)); }
 };
 
 }  // namespace torc

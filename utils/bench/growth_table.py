@@ -14,7 +14,6 @@ The starts, and the jobs that need several databases, are left out.
 import argparse
 import itertools
 import os
-import resource
 import signal
 import socket
 import sys
@@ -26,6 +25,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 
 from suite.cpu_time import threads_cpu_ns
+from suite.process import allow_open_files
 
 ROOT = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..")
 sys.path.insert(0, os.path.join(ROOT, "redis-tests", "support"))
@@ -504,8 +504,7 @@ def main(arguments: list[str]) -> None:
     for number in (signal.SIGALRM, signal.SIGTERM, signal.SIGINT):
         signal.signal(number, give_up)
     signal.alarm(options.limit)
-    most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-    resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+    allow_open_files()
     print("| # | job | Torc / redis-server | the larger size | growth |\n|---|---|---|---|---|")
     for row in ROWS:
         if (options.only is None or row.number in options.only) and (row.in_cluster or not options.cluster):

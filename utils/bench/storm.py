@@ -10,7 +10,6 @@ import collections
 import contextlib
 import multiprocessing
 import os
-import resource
 import selectors
 import shutil
 import socket
@@ -20,7 +19,7 @@ import sys
 import time
 from multiprocessing.connection import Connection
 
-from suite.process import REDIS_STYLE, Failure, Server, in_turn, program
+from suite.process import REDIS_STYLE, Failure, Server, allow_open_files, in_turn, program
 from waiting import until
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "redis-tests", "support"))
@@ -159,8 +158,7 @@ def main() -> None:
     parser.add_argument("--clients", type=int, default=10_000)
     parser.add_argument("--rounds", type=int, default=3)
     options = parser.parse_args()
-    _, descriptors_max = resource.getrlimit(resource.RLIMIT_NOFILE)
-    resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors_max, descriptors_max))
+    allow_open_files(options.clients)
     files = Certificates()
     try:
         measure(options, files)

@@ -160,6 +160,11 @@ struct Session {
   std::vector<std::pair<WatchTable*, WatchTable::Watch>> dropped_watches;
 };
 
+// Whether its client is sent what it has not asked for: as a subscriber, or by MONITOR.
+inline bool GetsMessages(const Session& session) {
+  return session.subscriptions != nullptr || session.monitor;
+}
+
 // Whether its client gets the stream of changes, or the copy before it.
 inline bool IsReplica(const Session& session) {
   return session.replica != nullptr && session.replica->phase != ReplicaSession::Phase::kGreets;

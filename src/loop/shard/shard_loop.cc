@@ -159,7 +159,7 @@ void ShardLoop::Serve(Stream stream, ClientId id, ClientProtocol protocol) {
       groups_ != nullptr && connection->stream().LocalAddress().starts_with("[");
   if (protocol == ClientProtocol::kMemcached)
     connection->SpeakMemcached(&options_->memcached_value_bytes_max, &shard_->clock());
-  connection->stream().ShareReads();
+  connection->stream().JoinCrowd();
   connection->stream().StartReading();
 }
 

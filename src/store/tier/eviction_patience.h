@@ -16,12 +16,12 @@ class EvictionPatience {
   void Renew() { *this = EvictionPatience(patience_ms_); }
   // The disk has not been too full for long, so that was another time.
   void RenewIfUnasked(UnixMs now) {
-    if (now > last_at_ + patience_ms_) Renew();
+    if (IsAfterGap(now)) Renew();
   }
   // Call it some times a second while the disk is too full. True until Renew once it has not shrunk for long.
   bool HasEnded(uint64_t cold_bytes, UnixMs now) {
     const bool has_shrunk = cold_bytes < first_bytes_ - first_bytes_ / 128;
-    if (has_shrunk || now > last_at_ + patience_ms_) {
+    if (has_shrunk || IsAfterGap(now)) {
       first_bytes_ = cold_bytes;
       first_at_ = now;
     }
@@ -31,6 +31,8 @@ class EvictionPatience {
   }
 
  private:
+  bool IsAfterGap(UnixMs now) const { return now > last_at_ + patience_ms_; }
+
   int64_t patience_ms_;
   uint64_t first_bytes_ = UINT64_MAX;
   UnixMs first_at_;

@@ -17,7 +17,7 @@ namespace {
 
 }  // namespace
 
-void Stream::ShareReads() {}
+void Stream::JoinCrowd() {}
 void Stream::SetNoDelay() {}
 void Stream::SetKeepAlive(unsigned /*idle_seconds*/) {}
 void Stream::SetUnsentMax(unsigned /*unsent_bytes*/) {}

@@ -1,10 +1,9 @@
 """Resident memory that silent connections cost."""
 
-import resource
 import socket
 import time
 
-from .process import Failure, note
+from .process import Failure, allow_open_files, note
 from .report import print_table
 
 HELP = "resident bytes per connection of 10,000 connections, 10 s after they fell silent"
@@ -17,7 +16,7 @@ def add_options(parser):
 
 
 def run(bench, options):
-    _raise_file_limit(options.connections + 500)
+    allow_open_files(options.connections + 500)
     results = {}
     for name in ("ours", "peer"):
         with bench.start(name, extra=f"--maxclients {options.connections + 100}") as server:
@@ -27,14 +26,6 @@ def run(bench, options):
     print_table(f"{options.connections:,} idle connections, bytes",
                 ("server", "RSS before", "RSS after talk", f"RSS after {options.silence:g} s", "per connection"), rows)
     return results
-
-
-def _raise_file_limit(wanted):
-    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
-    if hard != resource.RLIM_INFINITY and hard < wanted:
-        raise Failure(f"needs {wanted} open files, the hard limit is {hard}")
-    if soft < wanted:
-        resource.setrlimit(resource.RLIMIT_NOFILE, (wanted, hard))
 
 
 def _measure(server, options):

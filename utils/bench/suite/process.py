@@ -4,6 +4,7 @@ import argparse
 import ctypes
 import json
 import os
+import resource
 import shlex
 import shutil
 import signal
@@ -34,6 +35,14 @@ def program(name: str) -> str:
     if (path := shutil.which(name)) is None:
         raise argparse.ArgumentTypeError(f"{name} is not there")
     return os.path.abspath(path)
+
+
+def allow_open_files(wanted: int = 0) -> None:
+    """Raises the limit of this process and its children as far as it may be."""
+    _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
+    if most < wanted:
+        raise Failure(f"needs {wanted} open files, the hard limit is {most}")
+    resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
 
 
 def _prepare_child(core, priority):
