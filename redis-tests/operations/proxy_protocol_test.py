@@ -3,6 +3,7 @@
 
 proxy_protocol_test.py --server PATH [unittest's arguments]
 """
+import contextlib
 import os
 import shutil
 import socket
@@ -187,6 +188,38 @@ class BehindHaproxy(Connecting):
         for node in others:
             node.kill()
         self.until(lambda: all(self.ask(port, "PING") == "PONG" for _ in range(6)))
+
+    def nodes_reached(self, cluster):
+        """By six new connections, none of which may fail."""
+        lines = [self.ask(cluster.port, "CLIENT", "INFO") for _ in range(6)]
+        self.assertEqual([line for line in lines if not isinstance(line, bytes)], [])
+        return {node for node in cluster.nodes if any(b" laddr=127.0.0.1:%d " % node.standalone_port in line for line in lines)}
+
+    def wait_for_preferred(self, cluster, nodes):
+        self.until(lambda: [{node} for node in nodes if says_yes(node, "/leadz")] == [self.nodes_reached(cluster)])
+        leader, = self.nodes_reached(cluster)
+        self.assertEqual(leader.call("SET", "k", 1), "OK")
+        return leader
+
+    def test_new_clients_go_to_the_leader_of_one_partition_while_it_has_room(self):
+        cluster = self.start("cluster-partitions 1", "cluster-balance no")
+        cluster.start_proxy()
+        leader = self.wait_for_preferred(cluster, cluster.nodes)
+        with contextlib.closing(Client(cluster.port, 30)) as client:
+            leader.call("CONFIG", "SET", "cluster-scale-cpu", 1)
+            self.until(lambda: client.call("EVAL", "for i = 1, 1e6 do end", 1, "k") is None and len(self.nodes_reached(cluster)) == 3)
+            self.assertEqual(client.call("GET", "k"), b"1")
+        leader.call("CONFIG", "SET", "cluster-scale-cpu", 100)
+        leader = self.wait_for_preferred(cluster, cluster.nodes)
+        leader.kill()
+        self.assertNotIn(leader, self.nodes_reached(cluster))
+        self.wait_for_preferred(cluster, [node for node in cluster.nodes if node is not leader])
+
+    def test_no_node_of_several_partitions_is_preferred(self):
+        cluster = self.start()
+        cluster.start_proxy()
+        self.assertEqual([node for node in cluster.nodes if says_yes(node, "/leadz")], [])
+        self.assertEqual(len(self.nodes_reached(cluster)), 3)
 
     def test_the_standalone_port_takes_headers_and_nodes_need_none(self):
         for option in ("send-proxy", "send-proxy-v2", "send-proxy-v2 check-send-proxy"):

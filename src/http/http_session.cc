@@ -40,6 +40,7 @@ const std::vector<HttpSession::Route>& HttpSession::Routes() {
       {"/livez", read, &HttpSession::AnswerLive},
       {"/readyz", read, &HttpSession::AnswerReady},
       {"/servez", read, &HttpSession::AnswerServing},
+      {"/leadz", read, &HttpSession::AnswerLeading},
       {"/stopz", read, &HttpSession::AnswerStop}};
   return routes;
 }
@@ -53,7 +54,7 @@ void HttpSession::Answer(HttpRequest request) {
   });
   if (route == routes.end()) {
     return done_(HttpReply::Text(404,
-                                 "There are /, /metrics, /livez, /readyz, /servez, /stopz, "
+                                 "There are /, /metrics, /livez, /readyz, /servez, /leadz, /stopz, "
                                  "/v1/status, /v1/workload, /v1/keys and /v1/keys/{key}."));
   }
   const auto& methods = route->methods;
@@ -237,6 +238,15 @@ void HttpSession::AnswerServing() {
   const auto health = parts_->serving->load() ? parts_->cluster_health() : nullptr;
   if (health == nullptr || health->slots_down < kSlotCount) return AnswerReady();
   done_(HttpReply::Text(503, "This node reaches no partition. CLUSTER HEALTH says why."));
+}
+
+void HttpSession::AnswerLeading() {
+  const auto health = parts_->serving->load() ? parts_->cluster_health() : nullptr;
+  if (health == nullptr || !health->leads_all)
+    return done_(HttpReply::Text(503, "This is not the leader of a cluster with one partition."));
+  if (health->load.has_busy_core)
+    return done_(HttpReply::Text(503, "This node leads, but is busier than cluster-scale-cpu."));
+  AnswerReady();
 }
 
 // No group counts on a node that is still reading its disk: it is as good as stopped.

@@ -64,6 +64,7 @@ class HttpSession final : private SharedReads::Reader {
   void AnswerLive();
   void AnswerReady();
   void AnswerServing();
+  void AnswerLeading();
   void AnswerStop();
   void AnswerMetrics();
   void AnswerKey();

@@ -35,6 +35,7 @@ struct ClusterHealth {
   struct Load {
     std::string_view balance = "waiting";
     uint64_t cpu_percent = 0;                // this node's, per thread
+    bool has_busy_core = false;              // its threads together use cluster-scale-cpu of one
     uint64_t busiest_percent = 0;            // the busiest node's CPU use, relative to the mean
     uint64_t largest_partition_percent = 0;  // of the bytes of this node's keys and copies
     // Ordered by this node since it started.
@@ -57,6 +58,7 @@ struct ClusterHealth {
   Load load;
 
   // Of this node.
+  bool leads_all = false;  // the cluster has one partition, and this node leads it
   bool is_diskless = false;
   bool is_disk_slow = false;
   bool is_disk_failing = false;

@@ -128,6 +128,8 @@ void AddPartitions(const Node& node, const ClusterMap& cluster_map, ClusterHealt
     const GroupHealth judged =
         is_routed ? node.health().Of(GroupId(static_cast<uint32_t>(i))) : GroupHealth::kDown;
     ++health->partition_counts[static_cast<size_t>(judged)];
+    health->leads_all =
+        count == 1 && judged != GroupHealth::kDown && cluster_map.nodes[primary].myself;
     if (judged != GroupHealth::kDown) continue;
     const SlotRun slots = SlotsOf(PartitionId(static_cast<uint16_t>(i)), count);
     health->slots_down += static_cast<size_t>(slots.end - slots.first);

@@ -77,6 +77,8 @@ void LoadDriver::Look(GossipNow now) {
   look_at_ = std::max(look_at_ + kLoadLookUs, now.mono + kLoadLookUs / 2);
   gauge_.Measure(now.mono);
   view_.cpu_percent = PercentOf(gauge_.cpu() / static_cast<double>(context_->shards.size()));
+  view_.has_busy_core =
+      std::cmp_greater_equal(PercentOf(gauge_.cpu()), context_->settings.cluster.scale.cpu_percent);
   view_.largest_partition_percent = LargestPartitionPercent(context_->shared_state->load);
   if (!context_->node->founded()) return;
   const Survey survey = TakeSurvey();
