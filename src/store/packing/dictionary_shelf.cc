@@ -38,12 +38,13 @@ struct DictionaryShelf::Family {
   Family(Scope scope_in, UnixMs now, std::string prefix_in = {}, double share_in = 1)
       : scope(scope_in), prefix(std::move(prefix_in)), share(share_in), current{{}, now} {}
 
-  size_t Bytes(size_t keyspace_bytes) const {
-    return std::max(offered_bytes,
+  // What was offered has mostly been evicted, if it is several times maxmemory.
+  size_t Bytes(size_t keyspace_bytes, size_t limit_bytes) const {
+    return std::max(limit_bytes == 0 ? offered_bytes : std::min(offered_bytes, 3 * limit_bytes),
                     static_cast<size_t>(share * static_cast<double>(keyspace_bytes)));
   }
-  bool IsOutgrown(size_t keyspace_bytes) const {
-    return DictionaryBytesFor(Bytes(keyspace_bytes)) >= 2 * dictionary_bytes &&
+  bool IsOutgrown(size_t keyspace_bytes, size_t limit_bytes) const {
+    return DictionaryBytesFor(Bytes(keyspace_bytes, limit_bytes)) >= 2 * dictionary_bytes &&
            offered_bytes >= 2 * offered_when_trained + kTrainedBytesMin * 8;
   }
   void NoteGain(size_t plain_bytes, size_t stored_bytes) {
@@ -101,14 +102,15 @@ DictionaryShelf::Advice DictionaryShelf::Advise(const Offer& offer) {
   Advice advice{.family = FamilyOf(offer)};
   if (advice.family == nullptr) return advice;
   Family& family = *advice.family;
-  if (family.state == Family::State::kSettled && family.IsOutgrown(offer.keyspace_bytes))
+  if (family.state == Family::State::kSettled &&
+      family.IsOutgrown(offer.keyspace_bytes, limit_bytes()))
     Renew(&family);
   if (family.state == Family::State::kSampling) {
     family.samples.Add(offer.key, family.prefix.size(), offer.text);
     family.has_had_dictionary |= !offer.is_new;  // before its database was swapped, say
     family.sampled_by = offer.walk;
     family.sampled_among_bytes =
-        family.was_trained_in_vain ? 0 : family.Bytes(offer.keyspace_bytes);
+        family.was_trained_in_vain ? 0 : family.Bytes(offer.keyspace_bytes, limit_bytes());
     const size_t sampled_bytes = family.samples.size_bytes();
     if (offer.is_urgent && !family.is_served && !family.current.dictionary &&
         sampled_bytes >= kDraftedBytesMin) {

@@ -26,8 +26,8 @@ PoolId HotValues::PoolOf(DbIndex db, const Entry& entry) const {
 }
 
 bool HotValues::Add(PoolId pool, size_t bytes, bool is_scarce, Tally* tally) {
-  // By Zipf's law that many have two thirds of the reads of a full cache of rows, and cost it a tenth of its keys.
-  constexpr size_t kHotPart = 8;
+  // By Zipf's law that many have 60 % of the reads of a full cache of rows, and cost it 5 % of its keys.
+  constexpr size_t kHotPart = 16;
   if (tally->pool_bytes.size() <= pool) tally->pool_bytes.resize(pool + size_t{1});
   bool has_share = is_scarce && tally->bytes + bytes > keyspace_->usage().data_bytes() / kHotPart;
   if (const KeyspacePools& pools = keyspace_->pools(); pools.active()) {

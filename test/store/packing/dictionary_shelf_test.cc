@@ -69,6 +69,16 @@ TEST_CASE("a family waits for its dictionary, with which its rows shrink to a fi
   CHECK(back == row);
 }
 
+TEST_CASE("a full cache does not outgrow its dictionary by the values that pass through it") {
+  ShelfUser user;
+  user.limit_bytes = size_t{2} << 20;
+  user.PassMs(1);
+  const DictionaryRef dictionary = user.OfferRows(1, 400);
+  REQUIRE(dictionary);
+  user.OfferRows(1, 20'000);
+  CHECK(!dictionary->is_retired());
+}
+
 TEST_CASE("while room is scarce the tables for packing in a hurry are built ahead, once") {
   ShelfUser user;
   REQUIRE(user.OfferRows(1, 400));
