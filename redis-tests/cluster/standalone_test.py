@@ -128,6 +128,12 @@ class Face(StandaloneTest):
         self.assertEqual(self.transact(self.c, ("SELECT", 3), ("SET", "k", 1), ("DBSIZE",)), ["OK", "OK", 1])
         self.assertEqual(self.c.call("GET", "k"), b"1")
 
+    def test_keys_lists_more_than_a_node_answers_for_at_once(self):
+        keys = [b"many:%d" % i for i in range(40_000)]
+        self.a.call("MSET", *[word for key in keys for word in (key, 1)])
+        self.assertEqual(sorted(self.b.call("KEYS", "many:*")), sorted(keys))
+        self.assertEqual(self.c.call("DBSIZE"), len(keys))
+
     def test_databases_are_exchanged_at_once(self):
         self.fill()
         self.b.call("SELECT", 1)
@@ -665,6 +671,30 @@ class Failover(StandaloneTest):
         keys, _ = self.scan(self.all[:2], between=lambda: faults and faults.pop()())
         self.assertCountEqual(keys, KEYS)
         self.cluster.wait_placed()
+
+    def test_keys_are_counted_and_listed_once_while_they_are_locked_and_their_leads_move(self):
+        self.fill()
+        counts, is_over = set(), threading.Event()
+
+        def count(link):
+            try:
+                while not is_over.is_set():
+                    link.send(("DBSIZE",), ("KEYS", "key:*"), ("SCAN", 0, "MATCH", "key:*", "COUNT", 1000))
+                    counts.update((link.read(), len(link.read()), len(link.read()[1])))
+            except (OSError, ReplyError) as error:
+                counts.add(repr(error))
+        counter = threading.Thread(target=count, args=(self.b,))
+        counter.start()
+        try:
+            for how in (signal.SIGTERM, signal.SIGKILL):
+                for _ in range(20):
+                    self.fill()
+                self.restart(self.cluster.nodes[2], how)
+                self.cluster.wait_placed()
+        finally:
+            is_over.set()
+            counter.join()
+        self.assertEqual(counts, {len(KEYS)})
 
     def test_a_node_that_starts_takes_the_settings_of_keys(self):
         self.addCleanup(self.a.call, "CONFIG", "SET", "notify-keyspace-events", "", "hash-max-listpack-entries", 128)

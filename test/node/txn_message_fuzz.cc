@@ -65,6 +65,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size_bytes) {
   CheckCodec(bytes, DecodeTxnRecord, EncodeTxnRecord);
   CheckCodec(bytes, DecodeHandedInterests, EncodeHandedInterests);
   CheckCodec(bytes, DecodeKeyList, EncodeKeyList);
+  CheckCodec(bytes, DecodePartitionAnswers, EncodePartitionAnswers);
   CheckCodec(bytes, DecodeNodeFigures, EncodeNodeFigures);
   CheckTypedCalls<RelayedEvents, ChangedKeys, MonitorLine, RedirectedKeys, KeyLeaseAsk,
                   KeyLeaseGrant, KeyLeaseRevoke, KeyLeaseReturn, WarmKeys, TouchedKeys>(bytes);

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "command/key_names.h"
 #include "command/scan_args.h"
+#include "node/coordinator/partition_round.h"
 #include "node/coordinator/plan.h"
 #include "resp/errors.h"
 #include "store/tier/keyspace_tier.h"
@@ -33,24 +34,34 @@ KeyList ListOf(Stage& stage, const std::string& answer) {
   return list;
 }
 
-void AskForCounts(Stage& stage, size_t first, size_t end) {
-  for (size_t partition = first; partition < end; ++partition) {
-    stage.OnPartition(Step::Op::kCount, partition, {});
-  }
-}
-
-uint64_t SumOfCounts(Stage& stage) {
-  uint64_t sum = 0;
-  for (const std::string& count : stage.answers()) sum += NumberOf(count);
-  return sum;
+Words ListArgs(uint64_t position, uint64_t count, const ScanOptions& options) {
+  Words args = {std::to_string(position), std::to_string(count), std::string(options.pattern)};
+  if (options.type) args.emplace_back(*options.type);
+  return args;
 }
 
 void AskForKeys(Stage& stage, size_t partition, uint64_t position, uint64_t count,
                 const ScanOptions& options) {
-  Words args = {std::to_string(position), std::to_string(count), std::string(options.pattern)};
-  if (options.type) args.emplace_back(*options.type);
-  stage.OnPartition(Step::Op::kList, partition, std::move(args));
+  stage.OnPartition(Step::Op::kList, partition, ListArgs(position, count, options));
 }
+
+// The state of a plan that asks all partitions.
+struct DatabaseSurvey final : PlanState {
+  // In a plan's first stage and the following ones, until it returns true.
+  bool HasCounted(Stage& stage) {
+    if (stage.number() == 0) {
+      round.Begin(stage, Step::Op::kCount, {}, 0, stage.partition_count());
+    } else if (counts.empty() && round.Finish(stage)) {
+      std::ranges::transform(round.answers(), std::back_inserter(counts), NumberOf);
+    }
+    return !counts.empty();
+  }
+  uint64_t Sum() const { return std::reduce(counts.begin(), counts.end()); }
+
+  PartitionRound round;
+  std::vector<uint64_t> counts;  // by partition
+  int try_count = 0;             // of RANDOMKEY
+};
 
 void WriteKeys(ReplyWriter& reply, std::span<const std::string> keys) {
   reply.Array(keys.size());
@@ -58,13 +69,16 @@ void WriteKeys(ReplyWriter& reply, std::span<const std::string> keys) {
 }
 
 void PlanDbsize(Stage& stage) {
-  AskForCounts(stage, 0, stage.partition_count());
-  stage.EndWith([](Stage& last) { last.ReplyInteger(static_cast<int64_t>(SumOfCounts(last))); });
+  auto& survey = stage.StateAs<DatabaseSurvey>();
+  if (survey.HasCounted(stage)) return stage.ReplyInteger(static_cast<int64_t>(survey.Sum()));
+  if (survey.round.is_ending()) stage.EndWith(PlanDbsize);
 }
 
-void ReplyAllKeys(Stage& stage) {
+void PlanListedKeys(Stage& stage) {
+  PartitionRound& round = stage.StateAs<DatabaseSurvey>().round;
+  if (!round.Finish(stage)) return stage.EndWith(PlanListedKeys);
   Words keys;
-  for (const std::string& answer : stage.answers()) {
+  for (const std::string& answer : round.answers()) {
     std::ranges::move(ListOf(stage, answer).keys, std::back_inserter(keys));
   }
   stage.ReplyBy([&](ReplyWriter& reply) { WriteKeys(reply, keys); });
@@ -72,16 +86,16 @@ void ReplyAllKeys(Stage& stage) {
 
 // With a disk tier the keys are counted first.
 void PlanKeys(Stage& stage) {
-  const KeyspaceTier* const tier = stage.state().keyspace().tier();
-  if (tier != nullptr && stage.number() == 0)
-    return AskForCounts(stage, 0, stage.partition_count());
-  const std::string refusal =
-      tier == nullptr ? "" : tier->shared().RefusalToList(SumOfCounts(stage));
-  if (!refusal.empty()) return stage.Reply(EncodedError(refusal));
-  for (size_t partition = 0; partition < stage.partition_count(); ++partition) {
-    AskForKeys(stage, partition, 0, kAllKeys, {.pattern = stage.argv()[1], .type = {}});
+  auto& survey = stage.StateAs<DatabaseSurvey>();
+  if (const KeyspaceTier* const tier = stage.state().keyspace().tier()) {
+    if (!survey.HasCounted(stage)) return;
+    const std::string refusal = tier->shared().RefusalToList(survey.Sum());
+    if (!refusal.empty()) return stage.Reply(EncodedError(refusal));
   }
-  stage.EndWith(ReplyAllKeys);
+  survey.round.Begin(stage, Step::Op::kList,
+                     ListArgs(0, kAllKeys, {.pattern = stage.argv()[1], .type = {}}), 0,
+                     stage.partition_count());
+  survey.round.is_ending() ? stage.EndWith(PlanListedKeys) : stage.GoOnWith(PlanListedKeys);
 }
 
 // Before any lock is taken, all nodes remove the available keys that they have, some slots at a time.
@@ -116,24 +130,20 @@ void PlanFlush(Stage& stage) {
   stage.EndWithReply(std::move(reply));
 }
 
-struct KeyCounts final : PlanState {
-  std::vector<uint64_t> by_partition;
-};
-
 // Picks a partition in proportion to its keys, then one of a stretch of them.
 void PlanRandomKey(Stage& stage) {
   constexpr int kTriesMax = 16;
   constexpr uint64_t kStretchKeys = 64;
-  std::vector<uint64_t>& counts = stage.StateAs<KeyCounts>().by_partition;
-  if (stage.number() == 0) return AskForCounts(stage, 0, stage.partition_count());
-  if (stage.number() == 1) {
-    std::ranges::transform(stage.answers(), std::back_inserter(counts), NumberOf);
-  } else if (const Words keys = ListOf(stage, stage.answers()[0]).keys; !keys.empty()) {
+  auto& survey = stage.StateAs<DatabaseSurvey>();
+  if (!survey.HasCounted(stage)) return;
+  const Words keys = survey.try_count++ == 0 ? Words() : ListOf(stage, stage.answers()[0]).keys;
+  if (!keys.empty()) {
     const std::string& key = keys[stage.rng().Below(keys.size())];
     return stage.ReplyBy([&](ReplyWriter& reply) { reply.Bulk(key); });
   }
-  const uint64_t total = std::reduce(counts.begin(), counts.end());
-  if (total == 0 || stage.number() > kTriesMax) {
+  std::vector<uint64_t>& counts = survey.counts;
+  const uint64_t total = survey.Sum();
+  if (total == 0 || survey.try_count > kTriesMax) {
     return stage.ReplyBy([](ReplyWriter& reply) { reply.Null(); });
   }
   size_t partition = 0;
@@ -169,7 +179,8 @@ class ScanWalk final : public PlanState {
                options);
   }
   void GoOn(Stage& stage, const ScanOptions& options) {
-    std::exchange(has_asked_counts_, false) ? TakeCounts(stage, options) : TakeKeys(stage);
+    if (!counting_.is_under_way()) return TakeKeys(stage);
+    if (counting_.Finish(stage)) TakeCounts(stage, options);
   }
 
  private:
@@ -187,7 +198,7 @@ class ScanWalk final : public PlanState {
   }
   // `partition_` is the first that was asked.
   void TakeCounts(Stage& stage, const ScanOptions& options) {
-    const std::vector<std::string>& counts = stage.answers();
+    const Words& counts = counting_.answers();
     uint64_t left = wanted_ - seen_;
     std::optional<uint64_t> last;
     for (size_t i = 0; i < counts.size() && left > 0; ++i) {
@@ -209,16 +220,16 @@ class ScanWalk final : public PlanState {
     const size_t partition_count = stage.partition_count();
     if (seen_ >= wanted_ || partition_ >= partition_count)
       return ReplyPage(stage, partition_, 0, keys_);
-    AskForCounts(stage, partition_, std::min(partition_count, partition_ + window_));
+    counting_.Begin(stage, Step::Op::kCount, {}, partition_,
+                    std::min(partition_count, partition_ + window_));
     window_ = std::min(4 * window_, partition_count);
-    has_asked_counts_ = true;
   }
 
   uint64_t wanted_ = 0;
   uint64_t partition_ = 0;
   uint64_t seen_ = 0;
   size_t window_ = 16;  // partitions whose sizes are asked for next
-  bool has_asked_counts_ = false;
+  PartitionRound counting_;
   Words keys_;
 };
 
@@ -238,9 +249,10 @@ class LongScan final : public PlanState {
         unseen_(repeat_count == 0 ? kSeenGoal : kAllKeys) {}
 
   void GoOn(Stage& stage, const ScanOptions& options) {
+    if (!round_.Finish(stage)) return;
     const size_t before = keys_.size();
     uint64_t seen = 0;
-    for (const std::string& answer : stage.answers()) {
+    for (const std::string& answer : round_.answers()) {
       KeyList list = ListOf(stage, answer);
       seen += list.seen;
       std::ranges::move(list.keys, std::back_inserter(keys_));
@@ -251,7 +263,7 @@ class LongScan final : public PlanState {
     unseen_ -= std::min(unseen_, seen);
     if (keys_.size() >= goal_ || unseen_ == 0 || partition_ >= stage.partition_count())
       return ReplyPage(stage, partition_, position_, keys_);
-    const size_t asked = stage.answers().size();
+    const size_t asked = round_.answers().size();
     const size_t width = position_ != 0 || asked == 0 ? 1 : seen < kRoundKeys ? 2 * asked : asked;
     if (seen > 0) {
       // As many as should have the keys that are missing, by the share that has matched.
@@ -259,8 +271,8 @@ class LongScan final : public PlanState {
           (goal_ - keys_.size()) * seen / std::max<size_t>(keys_.size() - before, 1);
       stretch_ = std::min(std::max(2 * stretch_, expected), kStretchMax);
     }
-    for (size_t i = 0; i < width && partition_ + i < stage.partition_count(); ++i)
-      AskForKeys(stage, partition_ + i, position_, stretch_, options);
+    round_.Begin(stage, Step::Op::kList, ListArgs(position_, stretch_, options), partition_,
+                 std::min(partition_ + width, stage.partition_count()));
     stage.NoteProgress();
   }
 
@@ -275,6 +287,7 @@ class LongScan final : public PlanState {
   uint64_t goal_;
   uint64_t stretch_;  // keys that one partition looks at in a round
   uint64_t unseen_;   // keys that the call may still look at
+  PartitionRound round_;
   Words keys_;
 };
 

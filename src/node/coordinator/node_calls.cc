@@ -8,6 +8,7 @@
 #include "command/cluster/available_keys.h"
 #include "command/index_control.h"
 #include "command/observers/process_totals.h"
+#include "node/coordinator/partition_round.h"
 #include "node/coordinator/plan.h"
 #include "node/search/search_answers.h"
 #include "node/wire/txn_times.h"
@@ -125,6 +126,9 @@ std::string AnswerToNodeStep(ShardState& state, const Step& step) {
       return RunNodeCommand(state, step);
     case Step::Op::kDigest:
       return DigestOf(state, step);
+    case Step::Op::kCount:
+    case Step::Op::kList:
+      return AnswerRoundOfNode(state, step);
     case Step::Op::kSearch:
       return AnswerSearchOfNode(&state, step);
     case Step::Op::kPublish:
@@ -194,8 +198,11 @@ void NodeCalls::ServeDeferred() {
 void NodeCalls::Serve(const CallMessage& call) {
   if (call.steps.empty() || RefusesAsStale(link_, call)) return;
   if (call.steps[0].op == Step::Op::kListen) listeners_->Listen(call.from.node, call.steps[0]);
-  // Rows that nobody waits for would be lost to their cursor.
-  if (call.serial == 0 && call.steps[0].op == Step::Op::kSearch) return;
+  const Step::Op op = call.steps[0].op;
+  const bool reads_partitions =
+      op == Step::Op::kSearch || op == Step::Op::kCount || op == Step::Op::kList;
+  // Nobody waits for the answer, and rows would be lost to their cursor.
+  if (call.serial == 0 && reads_partitions) return;
   std::string answer = AnswerToNodeStep(link_->state(), call.steps[0]);
   if (call.serial == 0) return;
   if (answer.size() > kTxnBytesMax) answer = "-ERR the reply of another node is too large\r\n";
@@ -204,8 +211,7 @@ void NodeCalls::Serve(const CallMessage& call) {
                        .id = call.id,
                        .serial = call.serial,
                        .answers = {std::move(answer)}},
-                      call.steps[0].op == Step::Op::kSearch ? CallLink::IfLost::kEmptied
-                                                            : CallLink::IfLost::kDropped);
+                      reads_partitions ? CallLink::IfLost::kEmptied : CallLink::IfLost::kDropped);
 }
 
 }  // namespace torc::cluster

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/hash.h"
+#include "node/shard/readable_partitions.h"
 #include "node/wire/call_keys.h"
 
 namespace torc::cluster {
@@ -121,19 +122,11 @@ AnswerPiece AnswerForPartitions(const ShardState& state, const Step& step, Asked
 
 // Adds those of the `wanted` partitions that the shard serves.
 void AddServedPartitions(ShardState& shard, const PartitionSet& wanted, AskedPartitions* asked) {
-  const PartitionSet led = shard.groups.led() & wanted;
-  for (const PartitionId partition : led)
-    asked->terms[partition.value()] = shard.groups.TermOf(partition).value();
-  asked->readable.AddAll(led);
-  if (shard.groups.paused().empty() && shard.locks.empty()) return;
-  LockSet whole;
-  whole.AddWhole(LockMode::kShared);
-  for (const PartitionId partition : led) {
-    const bool is_paused = shard.groups.paused().Has(partition);
-    if (is_paused) asked->terms[partition.value()] = 0;
-    if (is_paused || (shard.locks.Has(partition) && shard.locks.BlockedSince(partition, whole)))
-      asked->readable.Remove(partition);
+  for (const PartitionId partition : shard.groups.led() & wanted) {
+    if (!shard.groups.paused().Has(partition))
+      asked->terms[partition.value()] = shard.groups.TermOf(partition).value();
   }
+  asked->readable.AddAll(ReadablePartitions(shard, wanted));
 }
 
 }  // namespace

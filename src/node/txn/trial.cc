@@ -4,11 +4,11 @@
 #include <span>
 #include <utility>
 
-#include "base/glob.h"
 #include "base/text.h"
 #include "command/cluster/available_keys.h"
 #include "command/tier/unread_keys.h"
 #include "node/search/search_answers.h"
+#include "node/shard/key_listing.h"
 #include "resp/errors.h"
 #include "resp/resp_text.h"
 #include "store/tier/keyspace_tier.h"
@@ -262,39 +262,19 @@ size_t Trial::Count(DbIndex db) {
 
 // The keys of the scratch shard stand in for their originals, and come at the partition's end.
 KeyList Trial::List(const Step& step) {
-  constexpr uint64_t kStretchesPerKey = 10;
-  constexpr uint64_t kPositionMask = (uint64_t{1} << kTablePositionBits) - 1;
-  KeyList list{.next = ParseUint64(step.args[0]).value_or(0) & kPositionMask};
-  const uint64_t count = ParseUint64(step.args[1]).value_or(1);
-  const std::string& pattern = step.args[2];
-  const auto take = [&](const Entry& entry) {
-    ++list.seen;
-    const bool fits = !entry.ExpiredAt(parts_.now) &&
-                      (pattern == "*" || GlobMatch(pattern, entry.key())) &&
-                      (step.args.size() == 3 ||
-                       EqualsIgnoreCase(TypeNameOf(served_->ops(entry), entry), step.args[3]));
-    if (fits) list.keys.emplace_back(entry.key());
-  };
+  KeyListing listing(parts_.state, step.args, parts_.now);
   const std::set<Scratch::Key>& tried = parts_.scratch->keys();
-  const std::optional<DbIndex> source = SourceOf(step.db);
-  if (!source.has_value()) list.next = 0;
-  ScanHint hint{GlobPrefix(pattern)};
-  for (uint64_t stretches = 1; source.has_value(); ++stretches) {
-    list.next = ScanBothKinds(
-        parts_.state->services().cluster, *served_, *source, parts_.partition, list.next,
-        [&](const Entry& entry) {
-          if (tried.empty() || !tried.contains({step.db, std::string(entry.key())})) take(entry);
-        },
-        {.reads_values = false, .failure = &failure_}, &hint);
-    list.seen += std::exchange(hint.passed_count, 0);
-    if (list.next == 0 || list.seen >= count || stretches / kStretchesPerKey >= count) break;
-  }
-  if (list.next != 0) return list;
+  const auto is_tried = [&](const Entry& entry) {
+    return !tried.empty() && tried.contains({step.db, std::string(entry.key())});
+  };
+  if (const std::optional<DbIndex> source = SourceOf(step.db))
+    listing.Walk(*source, parts_.partition, is_tried, &failure_);
+  if (listing.list().next != 0) return std::move(listing.list());
   for (const auto& [db, key] : tried) {
     const Keyspace::Found found = parts_.scratch->keyspace().Peek(db, served_->Ref(key));
-    if (db == step.db && found) take(*found.entry);
+    if (db == step.db && found) listing.LookAt(*found.entry);
   }
-  return list;
+  return std::move(listing.list());
 }
 
 }  // namespace torc::cluster

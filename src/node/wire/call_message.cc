@@ -67,6 +67,9 @@ void Fields(auto& io, Like<HandedInterests> auto& v) {
 void Fields(auto& io, Like<KeyList> auto& v) {
   io(v.next, v.seen, v.keys);
 }
+void Fields(auto& io, Like<PartitionAnswer> auto& v) {
+  io(v.partition, v.answer);
+}
 void Fields(auto& io, Like<NodeFigures::Database> auto& v) {
   io(v.db, v.keys, v.expires, v.average_ttl_ms);
 }
@@ -243,6 +246,13 @@ std::string EncodeKeyList(const KeyList& list) {
 }
 std::optional<KeyList> DecodeKeyList(std::string_view bytes) {
   return DecodeFields<KeyList>(bytes);
+}
+
+std::string EncodePartitionAnswers(const std::vector<PartitionAnswer>& answers) {
+  return EncodeFields(answers);
+}
+std::optional<std::vector<PartitionAnswer>> DecodePartitionAnswers(std::string_view bytes) {
+  return DecodeFields<std::vector<PartitionAnswer>>(bytes);
 }
 
 std::string EncodeNodeFigures(const NodeFigures& figures) {

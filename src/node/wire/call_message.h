@@ -289,6 +289,14 @@ struct KeyList {
 std::string EncodeKeyList(const KeyList& list);
 std::optional<KeyList> DecodeKeyList(std::string_view bytes);
 
+// A node takes kCount and kList too, with a set of partitions before their args. It answers for those that it can.
+struct PartitionAnswer {
+  PartitionId partition{};
+  std::string answer{};
+};
+std::string EncodePartitionAnswers(const std::vector<PartitionAnswer>& answers);
+std::optional<std::vector<PartitionAnswer>> DecodePartitionAnswers(std::string_view bytes);
+
 // The answer to kFigures.
 struct NodeFigures {
   struct Database {
