@@ -207,7 +207,8 @@ class BehindHaproxy(Connecting):
         leader = self.wait_for_preferred(cluster, cluster.nodes)
         with contextlib.closing(Client(cluster.port, 30)) as client:
             leader.call("CONFIG", "SET", "cluster-scale-cpu", 1)
-            self.until(lambda: client.call("EVAL", "for i = 1, 1e6 do end", 1, "k") is None and len(self.nodes_reached(cluster)) == 3)
+            self.until(lambda: client.call("EVAL", "for i = 1, 1e6 do end", 1, "k") is None
+                       and len(self.nodes_reached(cluster)) == 3)
             self.assertEqual(client.call("GET", "k"), b"1")
         leader.call("CONFIG", "SET", "cluster-scale-cpu", 100)
         leader = self.wait_for_preferred(cluster, cluster.nodes)

@@ -8,7 +8,7 @@ namespace torc::cluster {
 
 // Those of `wanted` that the shard leads, unless they are paused or a transaction has locked a part of them.
 inline PartitionSet ReadablePartitions(ShardState& shard, const PartitionSet& wanted) {
-  const PartitionSet led = shard.groups.led() & wanted;
+  PartitionSet led = shard.groups.led() & wanted;
   if (shard.groups.paused().empty() && shard.locks.empty()) return led;
   PartitionSet readable;
   LockSet whole;
