@@ -293,6 +293,7 @@ std::optional<KeyList> DecodeKeyList(std::string_view bytes);
 struct PartitionAnswer {
   PartitionId partition{};
   std::string answer{};
+  bool operator==(const PartitionAnswer&) const = default;
 };
 std::string EncodePartitionAnswers(const std::vector<PartitionAnswer>& answers);
 std::optional<std::vector<PartitionAnswer>> DecodePartitionAnswers(std::string_view bytes);
