@@ -120,7 +120,7 @@ DictionaryShelf::Advice DictionaryShelf::Advise(const Offer& offer) {
     }
     const size_t wanted_bytes =
         kSampledPerDictionaryByte * DictionaryBytesFor(family.sampled_among_bytes);
-    family.samples.Expect(wanted_bytes);
+    family.samples.Expect(wanted_bytes, kSampledPerDictionaryByte * kDictionaryBytesMax);
     if (sampled_bytes >= wanted_bytes) advice.training = BeginTraining(advice.family);
   }
   // A value that is packed already gains nothing from a draft.

@@ -48,10 +48,12 @@ void ValueSamples::Add(std::string_view key, size_t family_bytes, std::string_vi
   }
 }
 
-void ValueSamples::Expect(size_t bytes) {
+void ValueSamples::Expect(size_t bytes, size_t bytes_max) {
   constexpr size_t kQuicklyCopiedBytes = size_t{128} << 10;  // and a small family never has more
-  if (size_bytes() > kQuicklyCopiedBytes && size_bytes() < bytes)
-    texts_.Reserve(bytes - size_bytes() + kSampleBytesMax);
+  if (size_bytes() < kQuicklyCopiedBytes || size_bytes() >= bytes ||
+      texts_.capacity() >= bytes + kSampleBytesMax)
+    return;
+  texts_.ReserveLast(std::min(2 * bytes, bytes_max) + kSampleBytesMax - size_bytes());
 }
 
 DictionaryRef ValueSamples::Draft() const {

@@ -24,8 +24,8 @@ class ValueSamples {
 
   // `family_bytes`: the length of the prefix that all keys share.
   void Add(std::string_view key, size_t family_bytes, std::string_view text);
-  // So many bytes are wanted in all. Keeps Add from copying megabytes.
-  void Expect(size_t bytes);
+  // So many bytes are wanted in all, and later perhaps more, up to `bytes_max`. Keeps Add from copying megabytes.
+  void Expect(size_t bytes, size_t bytes_max);
   size_t size_bytes() const { return texts_.size(); }
 
   // The first samples as they are. That takes microseconds, and packs a sixth worse than a trained one.
