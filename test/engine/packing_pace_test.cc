@@ -196,7 +196,7 @@ TEST_CASE("where all keys are hot, most are packed before one is evicted") {
       bench.Pass(1000);
     }
     CHECK(bench.keyspace().stats().evicted_keys == 0);
-    CHECK(bench.packed_count() > 3500);
+    CHECK(bench.packed_count() > bench.keyspace().usage().key_count() / 2);
   }
 }
 
